@@ -1,4 +1,5 @@
-// Bundles the page of pictures; with `--check`, only looks whether the bundle is fresh.
+// Bundles the page that displays pictures of histories. With `--check`, it only verifies that the existing bundle is up
+// to date.
 import { fileURLToPath } from 'node:url';
 
 import { bundlePage } from '../../tools/build/bundle-page.mjs';

@@ -1,13 +1,13 @@
-// Plants every known bug in a copy of the checker, in turn, and prints which history caught it on which way through the
-// checker. `tsx plant-bugs.mjs [ID …]` tries only some. Exits with 1 if one is not caught, or if the sound checker is
-// caught over the same histories.
+// Plants each known bug in a copy of the checker, one at a time. For each bug, it prints which history caught the bug,
+// and with which way of running the checker. `tsx plant-bugs.mjs [ID …]` tries only the given bugs. Exits with 1 if a
+// bug is not caught, or if the unmodified checker fails on the same histories.
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { BUGS } from './selftest/bugs/bugs.ts';
 import { plantBugs, searchUnmodified } from './selftest/bugs/plant.ts';
 
-/** Of each model. */
+/** The number of seeds for each model. */
 const SEEDS = 5_000;
 /** A search counts as endless once it takes this many times as long as with the unmodified checker. */
 const PATIENCE = 3;

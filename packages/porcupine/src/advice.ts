@@ -37,8 +37,8 @@ export interface AdviceOptions {
 }
 
 /**
- * The result as a command reports it. A history in which no operation succeeded is linearizable whatever the system does,
- * so exit code 0 would let a broken test pass.
+ * Adjusts a result for a command: a valid verdict becomes unknown if no operation succeeded. Such a history is
+ * linearizable whatever the system does, so exit code 0 would let a broken test pass.
  *
  * @internal
  */

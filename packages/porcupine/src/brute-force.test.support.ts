@@ -3,8 +3,9 @@ import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
 
 /**
- * Tries every order of the operations, and every subset of the optional ones, one key after another: slow and
- * plainly right. No memory, no reductions, nothing shared with the checker but the model's `step`.
+ * Tries every order of the operations, and every subset of the optional operations, for one key after another. This is
+ * slow but obviously correct. It uses no memoization and no reductions, and shares nothing with the checker except the
+ * model's `step`.
  */
 export function isLinearizable<S, I, O>(
   model: Model<S, I, O>,

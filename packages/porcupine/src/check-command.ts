@@ -12,10 +12,10 @@ import { readLists } from './transaction-command/read-lists.ts';
 import { readOrStop, reportFullHeap, reportIsolation } from './transaction-command/transaction-command.ts';
 import type { CommandIo, TransactionReport } from './transaction-command/transaction-command.ts';
 
-/** What differs between the two `check` commands. */
+/** The parts that differ between the two `check` commands. */
 interface CheckCommandOptions extends CommandIo {
   readonly reading: ReadOptions;
-  /** Starts at `initial` already. */
+  /** The model, with the value of `initial` already applied. */
   readonly model: BuiltInModel;
   /** The text of `--initial`. */
   readonly initial: string | undefined;
@@ -29,9 +29,12 @@ interface CheckCommandOptions extends CommandIo {
 }
 
 /**
- * The command behind `porcupine check` and `seaworthy-chaos check`: reads a history, checks it, draws it and gives advice. Each
- * program parses its own flags and prints in its own format. Resolves with undefined if it is interrupted while it reads.
- * A `list-append` history that holds transactions is checked as strict serializable, which is the same for single operations.
+ * The implementation of `porcupine check` and `seaworthy-chaos check`. It reads a history, checks it, draws it and
+ * gives advice. Each program parses its own flags and prints in its own format. Resolves with undefined if it is
+ * interrupted while reading.
+ *
+ * A `list-append` history that holds transactions is checked for strict serializability, which is the same as
+ * linearizability for single operations.
  *
  * @internal
  */

@@ -110,7 +110,7 @@ function* report<S, I, O>(
   const deadline = settings.now() + settings.explainTimeLimit;
   // Half of the time is kept for the explanations themselves.
   const halfway = Number.isFinite(deadline) ? deadline - settings.explainTimeLimit / 2 : deadline;
-  // A caller who wants no explanation relies on the time limit for the whole call.
+  // If no explanation is wanted, the time limit must cover the whole call, including this step.
   const watchDeadline = settings.explain ? halfway : Math.min(halfway, start + settings.timeLimit);
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {

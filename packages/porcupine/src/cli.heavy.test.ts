@@ -193,7 +193,7 @@ describe('porcupine check', () => {
     expect(err).toContain('a: line 2, column 13: expected text in UTF-8, found the byte 0xff');
   });
 
-  it('reads the format that it is given, and otherwise detects the format', async () => {
+  it('reads the history in the format given by --format, and otherwise detects the format', async () => {
     const log = 'INFO  jepsen.util - 0 :invoke :write 1\nINFO  jepsen.util - 0 :ok :write 1\n';
     expect((await run(['check', 'a', '--model', 'register'], log)).code).toBe(0);
     const { code, err } = await run(['check', 'a', '--model', 'register', '--format', 'jsonl'], log);
@@ -201,7 +201,7 @@ describe('porcupine check', () => {
     expect(err).toContain('a: line 1, column 1: expected a JSON value, found INFO  jepsen.util');
   });
 
-  it('draws a picture', async () => {
+  it('writes a picture of the history with --html', async () => {
     const written: string[] = [];
     const args = ['check', 'runs/h.jsonl', '--model', 'kv', '--html', 'out.html'];
     const { code } = await run(args, INVALID.join('\n'), {
@@ -218,7 +218,7 @@ describe('porcupine check', () => {
     expect(failed.err).toContain('cannot write out.html: EACCES');
   });
 
-  it('checks in threads', async () => {
+  it('checks in worker threads with --workers', async () => {
     const { code, out } = await run(['check', 'a', '--model', 'kv', '--workers', '2'], INVALID.join('\n'));
     expect(code).toBe(1);
     expect(out).toContain('key k: invalid');
@@ -290,7 +290,7 @@ export default {
   readOutput: () => null,
 };
 `;
-/** Throws at the first read. */
+/** A model that throws at the first read. */
 const BROKEN = `
 import { register } from ${JSON.stringify(moduleOf(new URL('./index.ts', import.meta.url)).href)};
 export default {
@@ -371,7 +371,7 @@ describe('the command', () => {
   });
 
   it.each(['1', '2'])(
-    'blames a model that throws, and names the operation (workers: %s)',
+    'reports an exception as a fault of the model, and names the operation (workers: %s)',
     async (workers) => {
       const model = file('broken.mjs', BROKEN);
       const history = file('history.jsonl', VALID.join('\n'));
@@ -388,7 +388,7 @@ describe('the command', () => {
     ['export default 1;', 'expected the export default of '],
     ['export default { name: "m", init() {}, step() {} };', 'needs readInput and readOutput'],
     ['throw new Error("not today");', 'not today'],
-  ])('refuses the model %s', async (source, message) => {
+  ])('refuses a model whose source is %s', async (source, message) => {
     const command = start(program, 'check', file('h.jsonl', ''), '--model', file('model.mjs', source));
     const { status, stderr } = await finish(command);
     expect(status).toBe(254);

@@ -10,8 +10,8 @@ declare const SEAWORTHY_VERSION: string | undefined;
 const SMALL_FILE_BYTES = 65_536;
 
 /**
- * A user's model imports the modules of this package, so the check must use those modules too. The bundled copy would
- * not recognize their built-in models.
+ * Chooses the unbundled `main` if the arguments name a user's model. That model imports the modules of this package, so
+ * the check must use the same modules. The bundled copy would not recognize the built-in models from those modules.
  */
 async function mainFor(args: readonly string[]): Promise<typeof main> {
   const isBundled = typeof SEAWORTHY_VERSION === 'string';

@@ -8,7 +8,9 @@ export function conclude(results: Results): Verdict {
   return results.some(({ verdict }) => verdict === 'unknown') ? 'unknown' : 'valid';
 }
 
-/** Chooses the one reason to report for an unknown verdict, since the partitions may have none or several. */
+/**
+ * Chooses a single reason to report for an unknown verdict. The partitions may give several different reasons, or none.
+ */
 export function findReason(results: Results): UnknownReason {
   const reasons = new Set(results.map(({ reason }) => reason));
   return (['aborted', 'time', 'memory'] as const).find((reason) => reasons.has(reason)) ?? 'stopped';

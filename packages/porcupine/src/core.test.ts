@@ -9,7 +9,7 @@ const ENTRY = fileURLToPath(new URL('./index.ts', import.meta.url));
 const IMPORT =
   /(?:^|\n)\s*(?:import|export)\s(?:[^'"`;]*?\sfrom\s)?\s*['"]([^'"]+)['"]|\bimport\(\s*['"]([^'"]+)['"]/g;
 
-/** Every module that the entry leads to, with what it imports from outside. */
+/** Maps every module that is reachable from the entry point to its imports from outside the package. */
 function walk(entry: string): Map<string, string[]> {
   const outside = new Map<string, string[]>();
   const visit = (file: string): void => {
@@ -36,7 +36,7 @@ describe('the core', () => {
     expect(names.filter((name) => /^(?:cli|parallel)/.test(name))).toEqual([]);
   });
 
-  it('is scanned by a walk that does find the Node.js imports of the parallel checker', () => {
+  it('is checked by a scan that works: the scan finds the Node.js imports of the parallel checker', () => {
     const threads = walk(fileURLToPath(new URL('./parallel/index.ts', import.meta.url)));
     expect([...threads.values()].flat().sort()).toEqual(['node:os', 'node:worker_threads']);
   });
@@ -52,7 +52,7 @@ describe('the core', () => {
       target: ['es2022', 'chrome110', 'firefox115', 'safari16.4'],
       tsconfigRaw: {},
     });
-    // What browsers have beyond the language, as far as the core may use it.
+    // The browser globals, beyond the language itself, that the core is allowed to use.
     const globals = { performance, TextDecoder, AbortController, setTimeout };
     const context = createContext({ ...globals });
     runInContext(bundle.outputFiles[0]!.text, context);

@@ -21,7 +21,7 @@ describe('defineModel', () => {
   it.each([
     ['this release', async () => (vi.resetModules(), (await import('./model.ts')).ILLEGAL)],
     ['release 0.1.0', () => Promise.resolve(Symbol('illegal'))],
-  ])('understands ILLEGAL from another copy of the package, of %s', async (_, load) => {
+  ])('recognizes ILLEGAL from another copy of the package that is from %s', async (_, load) => {
     const illegal: unknown = await load();
     const model: Model<number, null, number> = {
       name: 'never',
@@ -89,7 +89,7 @@ describe('defineNondeterministicModel', () => {
     return check(operations, bag);
   };
 
-  it('follows every state that the model allows', () => {
+  it('tracks every state that the model allows', () => {
     const pushes = [1, 2, 3].map((push) => [{ push }, null] as const);
     expect(run(...pushes, ['pop', 2], ['pop', 1], ['pop', 3], ['pop', null]).verdict).toBe('valid');
     expect(run(...pushes, ['pop', 2], ['pop', 2]).verdict).toBe('invalid');

@@ -13,7 +13,7 @@ export type ReadonlyState<S> = S extends Primitive | ((...args: never[]) => unkn
       ? ReadonlySet<ReadonlyState<T>>
       : { readonly [K in keyof S]: ReadonlyState<S[K]> };
 
-/** States that are objects are compared by their contents, so a model must say how. */
+/** Requires `equal` in a model whose states are objects, because such states must be compared by their contents. */
 type Comparison<S> = [S] extends [Primitive]
   ? unknown
   : Required<Pick<Model<ReadonlyState<S>, never, never>, 'equal'>>;
@@ -31,7 +31,7 @@ export function defineModel<S, I, O>(definition: ModelDefinition<S, I, O>): Mode
   return definition as Model<ReadonlyState<S>, I, O>;
 }
 
-/** The states that an object may be in, when it is unknown which one is the actual state. */
+/** The states that an object may be in, when its actual state is unknown. */
 export type PossibleStates<S> = readonly S[];
 
 /** A specification that allows several initial states, or several states after an operation. */
@@ -41,9 +41,9 @@ export interface NondeterministicModel<S, I, O> extends Omit<
 > {
   /** All states in which the object may begin. */
   init(): readonly S[];
-  /** All states that may follow; none when the output is impossible in that state. */
+  /** All states that may follow. The list is empty if the output is impossible in this state. */
   step(state: S, input: I, output: O | undefined): readonly S[];
-  /** One state in a few words. */
+  /** Describes one state in a few words. */
   describeState?(state: S): string;
 }
 
@@ -73,7 +73,7 @@ export function defineNondeterministicModel<S, I, O>(
       return after.length === 0 ? ILLEGAL : after;
     },
     equal: (a, b) => a.length === b.length && a.every((state) => has(b, state)),
-    // A sum does not depend on the order.
+    // Use a sum, so that the hash does not depend on the order of the states.
     hash: (states) => states.reduce((sum, state) => (sum + hashState(state)) | 0, states.length),
     ...(definition.partition === undefined ? {} : { partition: definition.partition.bind(definition) }),
     ...(definition.describe === undefined ? {} : { describe: definition.describe.bind(definition) }),

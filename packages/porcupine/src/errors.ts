@@ -1,6 +1,6 @@
 import type { Operation } from './operation.ts';
 
-/** What every error of this package has in common. */
+/** The base class of all errors in this package. */
 export class PorcupineError extends Error {
   override readonly name: string = 'PorcupineError';
   /** A stable identifier that programs can match on. */
@@ -14,7 +14,7 @@ export class PorcupineError extends Error {
   }
 }
 
-/** What can be wrong with a recorded history. */
+/** The kinds of problem that a recorded history can have. */
 export type HistoryErrorCode =
   // Problems in the text.
   | 'INVALID_UTF8'
@@ -63,7 +63,7 @@ export class ArgumentError extends PorcupineError {
   }
 }
 
-/** A function of a model threw: the model is wrong, or does not know what to do with an operation. */
+/** The error for a function of a model that threw. Either the model has a bug, or it cannot handle an operation. */
 export class ModelError extends PorcupineError {
   override readonly name = 'ModelError';
   /** The operation that the model was given, if there was one. */

@@ -4,15 +4,19 @@ import type { HeapUse } from './heap.ts';
 const MIB = 1024 * 1024;
 /** V8 may abort once live objects fill 80 % of the heap. */
 const USABLE_SHARE = 0.7;
-/** Garbage may add this much before it is collected; without a margin, a nearly full heap would be collected all the time. */
+/**
+ * The factor by which garbage may grow the heap before a collection is forced. Without this margin, a nearly full heap
+ * would be collected all the time.
+ */
 const GARBAGE_MARGIN = 1.125;
 /** Compiled code, results and young garbage make the heap grow too, so a small limit cannot be measured exactly. */
 const SLACK = 24 * MIB;
 const LONGEST_INTERVAL = 256;
 
 /**
- * Measures what estimates miss: states that hide their size, and a heap that is smaller than the memory limit. The heap
- * is full when it has grown by the limit since the first measurement, or when V8 would soon abort.
+ * Measures the heap, to catch two cases that memory estimates miss: states whose size is not visible, and a heap that
+ * is smaller than the memory limit. The heap counts as full when it has grown by the limit since the first measurement,
+ * or when V8 would soon abort.
  */
 export class HeapWatch {
   readonly #limit: number;
@@ -29,12 +33,12 @@ export class HeapWatch {
     this.#limit = limit;
   }
 
-  /** Like {@link isFull} for a loop: measures less often while the heap grows slowly. */
+  /** Like {@link isFull}, but for use in a loop. It measures less often while the heap grows slowly. */
   poll(reserve = 0): boolean {
     return --this.#countdown <= 0 && this.isFull(reserve);
   }
 
-  /** `reserve`: bytes that may soon be allocated at once. */
+  /** Whether the heap is full. `reserve` is the number of bytes that may soon be allocated at once. */
   isFull(reserve = 0): boolean {
     const use = measureHeap();
     const bytes = use.heap + use.external;

@@ -1,7 +1,10 @@
-// The JavaScript heap as Node.js reports it. Other runtimes report nothing, and there no heap is ever found full.
+// The JavaScript heap as Node.js reports it. Other runtimes report nothing, so their heap is never considered full.
 
 const MIB = 1024 * 1024;
-/** V8 counts the young generation into its limit, but what survives must fit into the old one. */
+/**
+ * The assumed size of the young generation. V8 includes it in the heap limit, but surviving objects must fit into the
+ * old generation.
+ */
 const YOUNG_GENERATION = 48 * MIB;
 
 export interface HeapUse {
@@ -32,7 +35,10 @@ export function collectGarbage(): void {
   collect?.();
 }
 
-/** The size of the young generation differs between releases of Node.js, so the flag is more exact than V8's limit. */
+/**
+ * Reads the flag `--max-old-space-size`. It is more exact than V8's heap limit, because the size of the young
+ * generation differs between releases of Node.js.
+ */
 function readCapacityFlag(): number {
   const flags = [node?.env?.['NODE_OPTIONS'], ...(node?.execArgv ?? [])].join(' ');
   const megabytes = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1]);

@@ -19,14 +19,16 @@ export const outage = computed<'recording' | 'connecting' | 'lost' | 'election' 
   return leader !== null ? null : spare < 0 ? 'majority' : 'election';
 });
 
-/** The tooltip of a control that changes something, if it must be disabled. */
+/** The tooltip that explains why controls that make changes are disabled, or null if they are enabled. */
 export function whyUnavailable(): string | null {
   return outage.value === null ? null : 'Not possible until the cluster has a majority and a leader';
 }
 
 const POLL_MS = 2_000;
 
-/** Repeats a view's reads while the cluster can answer them, and at once when the route changes. */
+/**
+ * Repeats a view's reads for as long as the cluster can answer them. When the route changes, it reads again at once.
+ */
 export class Poller {
   /** Why the last read failed. */
   readonly #error = signal<string | null>(null);
@@ -54,7 +56,7 @@ export class Poller {
     this.#round.value++;
   }
 
-  /** Reads nothing while `work` runs, and again when it has ended. */
+  /** Suspends the reads while `work` runs, and resumes them when it has ended. */
   async pause<Result>(work: () => Promise<Result>): Promise<Result> {
     this.#pauses.value++;
     try {
@@ -64,7 +66,7 @@ export class Poller {
     }
   }
 
-  /** Says why `what` is not current, if it is not. */
+  /** A notice that explains why the data described by `what` is out of date, or null if there is nothing to report. */
   notice(what: string, hasData: boolean): VNode | null {
     const stale = hasData ? ' What you see is from before.' : '';
     if (outage.value === 'majority')
@@ -74,7 +76,7 @@ export class Poller {
     return error === null ? null : notice('warn', `Could not read ${what}: ${error}.${stale}`);
   }
 
-  /** Resolves with the pause that follows. */
+  /** Reads once, and resolves with the length of the pause before the next read. */
   async #readOnce(end: AbortSignal): Promise<number> {
     try {
       await this.#read(end);

@@ -1,4 +1,4 @@
-/** A result, and for how long it is used again. */
+/** A result, and how long it may be reused. */
 export interface Cached<Value> {
   readonly value: Value;
   readonly keepMs: number;

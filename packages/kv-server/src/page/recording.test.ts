@@ -17,7 +17,7 @@ const silent = (node: string, at: number): LiveLine => ({ kind: 'silent', node, 
 const tick = (at: number): LiveLine => ({ kind: 'tick', at, nodes: VOTERS });
 
 describe('a recording', () => {
-  it('shows the cluster as it was at any moment, in a sentence', () => {
+  it('summarizes in a sentence the state of the cluster at any moment', () => {
     const recording = new Recording();
     const add = (...lines: readonly LiveLine[]): void => lines.forEach((line) => recording.add(line));
     add(...VOTERS.map((node) => lineOf(node, 1_000, 'n1')), tick(1_000));
@@ -49,14 +49,14 @@ describe('a recording', () => {
     expect(headlineOf(recording.frameAt(1) as never)).toMatch(/^n2 leads term 2/);
   });
 
-  it('names the term of the leader, and not the later one of a candidate', () => {
+  it("reports the leader's term, and not the later term of a candidate", () => {
     const recording = new Recording();
     for (const line of [lineOf('n1', 1, 'n1'), lineOf('n2', 1, 'n1'), lineOf('n3', 1, null, 2), tick(1)])
       recording.add(line);
     expect(headlineOf(recording.frameAt(1) as never)).toMatch(/^n1 leads term 1/);
   });
 
-  it('counts a node that joined again under the name that a chaos run gives it', () => {
+  it('recognizes a node that rejoined with a new id by its name in the chaos run', () => {
     const recording = new Recording();
     const voters = ['n1..a', 'n2..b', 'n3'];
     for (const [node, id] of [
@@ -68,7 +68,7 @@ describe('a recording', () => {
       recording.add({ kind: 'node', node, at: 1, look: { status } as unknown as State });
     }
     recording.add(tick(1));
-    // The new n3 has no vote yet, and its predecessor is gone.
+    // The new n3 is not a voter yet, and the voter that it replaces is gone.
     expect(headlineOf(recording.frameAt(1) as never)).toBe(
       'n1 leads term 1. All 3 nodes up; no other may fail.',
     );
@@ -89,18 +89,18 @@ describe('a recording', () => {
     ] as unknown as readonly LiveLine[])
       recording.add(line);
     const copy = new Recording();
-    // Some lines come twice after a break.
+    // After an interruption, the feed repeats some lines.
     for (const line of [...recording.lines(), ...recording.lines()])
       if (line.kind !== 'tick' || line.at > copy.to) copy.add(line);
     expect([...copy.lines()]).toEqual([...recording.lines()]);
     expect(copy.formatted.map(({ text }) => text)).toEqual(['stopped n1', 'starts an election in term 2']);
     expect(copy.messages.between(1_101, 1_102)).toEqual([{ ...vote, from: 'n2' }]);
-    // Nodes are sampled four times a second; roles are known to the millisecond.
+    // Nodes are sampled only four times a second, but their roles are known to the millisecond.
     const roleAt = (moment: number): unknown => copy.stillAt(moment)?.nodes.get('n2')?.look?.status.role;
     expect([roleAt(1_099), roleAt(1_100)]).toEqual(['follower', 'candidate']);
   });
 
-  it('keeps a day in little memory', () => {
+  it('keeps the data of a whole day in little memory', () => {
     const recording = new Recording();
     for (let at = 0; at < 86_400_000; at += 1_000) {
       if (at === 0) recording.add(lineOf('n1', at, 'n1'));

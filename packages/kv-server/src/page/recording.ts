@@ -27,7 +27,7 @@ export interface FormattedEvent {
   readonly node: string;
   readonly type: string;
   readonly text: string;
-  /** Whether it is part of an election, which is over too soon to be seen as it happens. */
+  /** Whether the event is part of an election. An election ends too quickly to be followed live. */
   readonly isElection: boolean;
 }
 
@@ -47,7 +47,7 @@ export class Recording {
   readonly #raw: { readonly node: string; readonly seen: SeenEvent }[] = [];
   readonly #notes: Extract<LiveLine, { readonly kind: 'deed' }>[] = [];
   #frames: Frame[] = [];
-  /** A cache; null after a new event. */
+  /** A cache of the formatted events, which is reset to null when a new event arrives. */
   #formatted: readonly FormattedEvent[] | null = null;
   readonly messages = new MessageLog();
 
@@ -108,8 +108,8 @@ export class Recording {
   }
 
   /**
-   * Like {@link frameAt}, with roles and terms exact to the millisecond: nodes are sampled four times a
-   * second, and an election is shorter than that.
+   * Like {@link frameAt}, but with roles and terms that are exact to the millisecond. This matters because nodes are
+   * sampled only four times a second, and an election can fit between two samples.
    */
   stillAt(moment: number): Frame | null {
     const frame = this.frameAt(moment);
@@ -126,7 +126,9 @@ export class Recording {
     return { at: frame.at, nodes };
   }
 
-  /** The injected faults at a moment; null if the feed does not tell them, as a server's does not. */
+  /**
+   * The injected faults at a moment, or null if the feed does not report faults. A server's feed never reports them.
+   */
   faultsAt(moment: number): Faults | null {
     return this.#notes.findLast(({ at, faults }) => at <= moment && faults !== undefined)?.faults ?? null;
   }
@@ -178,7 +180,10 @@ function thin(frames: readonly Frame[], now: number): Frame[] {
   });
 }
 
-/** Formats all events again in time order, as an event's text depends on which node was the leader. */
+/**
+ * Formats all events again in chronological order, because an event's text depends on which node was the leader at the
+ * time.
+ */
 function formatAll(
   raw: readonly { readonly node: string; readonly seen: SeenEvent }[],
   notes: readonly { readonly at: number; readonly text: string }[],

@@ -1,4 +1,4 @@
-/** A place in the page. It is kept in the URL's fragment, which no server or proxy needs to know. */
+/** A location within the page. It is kept in the URL's fragment, so that servers and proxies need not know about it. */
 export interface Route {
   /** The path of a view; empty for the default view. */
   readonly path: string;

@@ -8,15 +8,21 @@ export { hrefOf, type Route };
 const current = signal<Route>({ path: '', params: {} });
 /** The route in the address bar. */
 export const route: ReadonlySignal<Route> = current;
-/** The name of the current view. Setting it navigates; before the page starts, it chooses the default view. */
+/**
+ * The name of the current view. Setting it navigates to that view. If it is set before the page starts, it chooses the
+ * default view.
+ */
 export const view = signal('Overview');
 
-/** Released names of views, which `view` still accepts. */
+/** Former names of views from earlier releases, which `view` still accepts. */
 const RENAMED: Readonly<Record<string, string>> = { Now: 'Overview', Data: 'Keys', Admin: 'Members' };
 
 let readLocation = (): void => undefined;
 
-/** Goes to a view. With `replace`, as for each letter of a search, the history gets no new entry. */
+/**
+ * Navigates to a view. With `replace`, the browser's history gets no new entry, which suits each further letter of a
+ * search.
+ */
 export function navigate(path: string, params: Route['params'] = {}, { replace = false } = {}): void {
   const href = hrefOf(path, params);
   if (replace || href === location.hash) history.replaceState(null, '', href);

@@ -9,12 +9,12 @@ const FEED: readonly LiveLine[] = [
   ...[250, 500, 750].map((at): LiveLine => ({ kind: 'tick', at, nodes: ['n1'] })),
 ];
 
-it('renders a backlog of ticks once, at the next frame', async () => {
+it('the page renders a backlog of ticks only once, at the next animation frame', async () => {
   const frames: (() => void)[] = [];
   const rendered: number[] = [];
   onTestFinished(effect(() => void rendered.push(shown.value.at)));
   onTestFinished(() => void vi.unstubAllGlobals());
-  // Without a WebSocket, the page reads the feed from a response.
+  // Without a WebSocket, the page reads the feed from an HTTP response.
   const body = FEED.map((line) => `${JSON.stringify(line)}\n`).join('');
   vi.stubGlobal('fetch', () => Promise.resolve(new Response(body)));
   vi.stubGlobal('document', { hidden: false });

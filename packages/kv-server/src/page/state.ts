@@ -4,13 +4,13 @@ import type { LiveLine } from '../api/live/live-feed.ts';
 import { linesOf } from './api.ts';
 import { Recording, type Frame } from './recording.ts';
 
-/** The moment that is shown; null: now. */
+/** The moment that is shown, or null for the present. */
 export const moment = signal<number | null>(null);
 /** Incremented to trigger a render, as the recording itself is not a signal. */
 const updates = signal(0);
 /** When the feed was lost, by the browser's clock. */
 export const lostSince = signal<number | null>(null);
-/** Whether a file is shown, and not a cluster. */
+/** Whether the page shows a recording from a file instead of a live cluster. */
 export const isFile = signal(false);
 
 let recording = new Recording();
@@ -64,8 +64,9 @@ let feed = new AbortController();
 let isRenderDue = false;
 
 /**
- * Renders once for all ticks that arrive before the next frame. Ticks queue up while the browser is busy, and a render
- * for each would keep a slow browser behind the feed, with little time left for a resize or a click.
+ * Renders once for all ticks that arrive before the next animation frame. Ticks queue up while the browser is busy.
+ * Rendering each of them would keep a slow browser behind the feed, and leave it little time to handle a resize or a
+ * click.
  */
 function renderAtNextFrame(): void {
   if (isRenderDue) return;
@@ -76,7 +77,7 @@ function renderAtNextFrame(): void {
   });
 }
 
-/** Follows the cluster until a file is opened. */
+/** Follows the cluster's live feed until a file is opened. */
 export async function follow(): Promise<void> {
   const { signal: end } = feed;
   for (;;) {
@@ -107,7 +108,7 @@ export function save(): void {
   URL.revokeObjectURL(link.href);
 }
 
-/** Opens a saved recording. Rejects if the file is not one. */
+/** Opens a saved recording. Rejects if the file is not a recording. */
 export async function open(file: Blob): Promise<void> {
   const next = new Recording();
   for (const line of (await file.text()).split('\n')) if (line !== '') next.add(JSON.parse(line) as LiveLine);
@@ -120,7 +121,7 @@ export async function open(file: Blob): Promise<void> {
   updates.value++;
 }
 
-/** Shows the cluster again. */
+/** Closes the file, and shows the live cluster again. */
 export function close(): void {
   feed = new AbortController();
   recording = new Recording();

@@ -9,14 +9,14 @@ export interface View {
   /** Runs again whenever a signal that it read has changed. */
   readonly render: () => VNode;
   /**
-   * Starts the view's polling or watch, which lasts until `end`. It is called when the view is entered and after a
-   * login, and not when only the parameters of the route change.
+   * Starts the view's polling or watch, which lasts until `end` is aborted. It is called when the view is entered and
+   * after a login, but not when only the parameters of the route change.
    */
   readonly watch?: (end: AbortSignal) => void;
   /** Whether the view shows the recording, and so can go back in time. */
   readonly hasTimeline?: boolean;
-  /** Whether the view shows nothing without a login while access control is on. */
+  /** Whether the view requires a login while access control is on. */
   readonly needsUser?: boolean;
-  /** What is open in the view, such as a key, for the title of the document. */
+  /** The item that is open in the view, such as a key. It is used in the title of the document. */
   readonly subject?: () => string | null;
 }

@@ -23,8 +23,9 @@ const OTHERS = {
 } as const;
 
 /**
- * Rejects with `wrong_cluster` if the directory holds the data of a replica or of a program on `startNode`. They use the
- * same storage, and could not read their log once the server has added to it. Changes nothing.
+ * Rejects with `wrong_cluster` if the directory holds the data of a replica, or of a program that is built on
+ * `startNode`. Those programs use the same storage format, and could no longer read their log once the server had
+ * appended to it. The check changes nothing on disk.
  */
 export async function assertServerDirectory(
   path: string,
@@ -34,7 +35,7 @@ export async function assertServerDirectory(
   if (other !== null) throw new StorageError('wrong_cluster', other, { path });
 }
 
-/** A sentence that names the program to which the directory belongs; null unless that is another program. */
+/** If the directory belongs to another program, returns a sentence that names that program. Returns null otherwise. */
 export async function otherProgramIn(
   path: string,
   fileSystem: FileSystem = new NodeFileSystem(),
@@ -46,15 +47,16 @@ export async function otherProgramIn(
 
 async function otherKindOf(sample: StorageSample): Promise<keyof typeof OTHERS | null> {
   const { identity, note } = sample;
-  // A server may have any cluster id, so the data itself decides.
+  // The cluster id looks like that of a replica. A server may be given any cluster id, though, so the data itself has
+  // to decide.
   if (identity.clusterId.startsWith(CLUSTER_ID_PREFIX))
     return (await hasServerData(sample)) === true ? null : 'replica';
   if (note === 'unreadable' || (note !== null && isMemberRecord(note))) return null;
-  // Release 0.1.0 wrote no note.
+  // If the data is inconclusive, a missing note indicates a server, because release 0.1.0 of the server wrote no note.
   return ((await hasServerData(sample)) ?? note === null) ? null : 'program';
 }
 
-/** Returns null if there is no data from which to tell. */
+/** Whether the stored data was written by a server, or null if there is no data from which to tell. */
 async function hasServerData(sample: StorageSample): Promise<boolean | null> {
   const start = await sample.snapshotStart();
   if (start !== null) return Buffer.from(start.subarray(0, SNAPSHOT_START_BYTES)).includes(`"${FORMAT}"`);

@@ -26,7 +26,7 @@ function setUp() {
   return { clock, trimmer, trimStorage, hold };
 }
 
-it('trims once, when deleted keys have left the history', async () => {
+it('the disk trimmer trims once, after the deleted keys have left the history', async () => {
   const { hold, trimStorage } = setUp();
   await hold(60, 400);
   await hold(60, 0, 400);
@@ -40,13 +40,13 @@ it.each([
   ['a queue that soon fills again', 9, [400, 0, 400, 0, 400, 0]],
   ['a small queue', 60, [30, 0, 30, 0]],
   ['a store that keeps more than half', 60, [400, 210]],
-])('does not trim %s', async (_, seconds, sizes) => {
+])('the disk trimmer does not trim %s', async (_, seconds, sizes) => {
   const { hold, trimStorage } = setUp();
   for (const size of sizes) await hold(seconds, size);
   expect(trimStorage).not.toHaveBeenCalled();
 });
 
-it('reports a failure, and tries again less and less often until the node stops', async () => {
+it('the disk trimmer reports a failure, and retries at growing intervals until the node stops', async () => {
   const { hold, trimmer, trimStorage } = setUp();
   trimStorage.mockResolvedValue(false).mockRejectedValueOnce(new Error('no descriptors'));
   await hold(1, 400);
@@ -58,14 +58,14 @@ it('reports a failure, and tries again less and less often until the node stops'
   expect(trimStorage).toHaveBeenCalledTimes(2);
 });
 
-it('defragments without a leader', async () => {
+it('a defragmentation works without a leader', async () => {
   const { clock, trimmer } = setUp();
   const isDone = trimmer.defragment();
   clock.advance(1_000);
   expect(await isDone).toBe(true);
 });
 
-it("waits for the trim of a large store, but answers before etcdctl's timeout", async () => {
+it('a defragmentation waits for the trim of a large store, but answers before etcdctl times out', async () => {
   const { hold, trimmer, trimStorage } = setUp();
   trimStorage.mockReturnValue(new Promise(() => undefined));
   const answered = vi.fn();
@@ -76,7 +76,7 @@ it("waits for the trim of a large store, but answers before etcdctl's timeout", 
   expect(answered).toHaveBeenCalledWith(true);
 });
 
-it('leaves one snapshot and one segment after defrag', async () => {
+it('a defragmentation leaves one snapshot and one log segment on disk', async () => {
   const cluster = await ServerCluster.create();
   onTestFinished(() => cluster.close());
   const server = await cluster.start('n1', { segmentBytes: 16_384 });

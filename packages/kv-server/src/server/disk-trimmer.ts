@@ -1,11 +1,16 @@
 import type { Cancel, Clock, NodeEvent } from '@seaworthy/core';
 import { within, type OpenStorage } from '@seaworthy/replica/internal';
 
-/** A store has shrunk when it has lost half of its size, and at least this much. */
+/** A store counts as shrunk when it has lost half of its size, and also at least this many bytes. */
 const MIN_LOST_BYTES = 32 * 1_048_576;
-/** How long the store must stay small. A queue that fills again needs its disk space anyway. */
+/**
+ * How long the store must stay small before it is trimmed. A queue that soon fills again needs its disk space anyway.
+ */
 const SETTLE_MS = 10_000;
-/** That time doubles after each failure, since an attempt may fill the rest of the disk. */
+/**
+ * The upper limit for that waiting time. The time doubles after each failure, because each attempt may fill the rest of
+ * the disk.
+ */
 const MAX_WAIT_MS = 3_600_000;
 /** How long `defragment` waits for the leader. It also works without one. */
 const CATCH_UP_MS = 1_000;
@@ -25,8 +30,8 @@ interface Node {
 }
 
 /**
- * Frees the disk space of a store that has shrunk. The usual snapshots do not: they wait for the log to grow, and keep
- * the previous snapshot and some entries.
+ * Frees the disk space of a store that has shrunk. Ordinary snapshots do not achieve that, because they are taken only
+ * after the log has grown, and they keep the previous snapshot and some entries.
  */
 export class DiskTrimmer {
   onError: (error: unknown) => void = () => undefined;
@@ -52,13 +57,16 @@ export class DiskTrimmer {
     this.#node = node;
   }
 
-  /** Takes every event of the node. At `started` the store has the size of its snapshot, and `progress` follows each change. */
+  /**
+   * Checks the store's size at every event of the node. At the event `started`, the store has the size of its snapshot.
+   * The event `progress` follows each change.
+   */
   see({ type }: Pick<NodeEvent, 'type'>): void {
     this.#hasEnded ||= type === 'stopped' || type === 'failed';
     this.#check();
   }
 
-  /** Trims now, and resolves with false if that has failed. */
+  /** Trims the disk now. Resolves with false if the trim has failed. */
   async defragment(): Promise<boolean> {
     const node = this.#node();
     // A follower may not have applied the compaction that the operator has just made.

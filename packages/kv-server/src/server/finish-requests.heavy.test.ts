@@ -23,7 +23,7 @@ it.each([
   { workMs: Infinity, stallsAt: 0, refusesAt: 1_500 },
   { workMs: Infinity, stallsAt: 3_000, refusesAt: 4_500 },
 ])(
-  'refuses requests once the open work is done or has stalled, or its time is over: %j',
+  'a stopping server starts to refuse requests once its open work has finished, stalled or run out of time: %j',
   async ({ workMs, stallsAt = Infinity, refusesAt }) => {
     const clock = new VirtualClock();
     let refusedAt = NaN;
@@ -54,7 +54,8 @@ it.each([
 describe('a stopping server', () => {
   async function setUp() {
     const realTime = testClock();
-    // Time nearly stands still once the stop waits for work, so that a busy machine cannot make that work late.
+    // Once the stop waits for open work, slow the clock down almost to a standstill, so that a busy machine cannot make
+    // that work miss its deadline.
     let slowedAt = Infinity;
     const monotonicNow = (): number => {
       const now = realTime.monotonicNow();
@@ -81,7 +82,10 @@ describe('a stopping server', () => {
       });
     const isWorking = vi.spyOn(ClientListener.prototype, 'isWorkingSince');
     const refuseNew = vi.spyOn(KvService.prototype, 'refuseNew');
-    /** Begins the stop, and resolves with whether it waits for open work once the clients have had their time to leave. */
+    /**
+     * Begins the stop, and waits until the clients' grace period for leaving has ended. Resolves with whether the
+     * server then waits for open work.
+     */
     const waitsForWork = async (): Promise<boolean> => {
       void server.stop();
       await until(
@@ -94,7 +98,7 @@ describe('a stopping server', () => {
     return { server, session, call, waitsForWork };
   }
 
-  it.each([false, true])('finishes a deletion in batches; its client has gone: %s', async (isGone) => {
+  it.each([false, true])('finishes a deletion that runs in batches (its client has disconnected: %s)', async (isGone) => {
     const { server, session, call, waitsForWork } = await setUp();
     for (let from = 0; from <= 50_000; from += 128) {
       const success = Array.from({ length: 128 }, (_, at) => ({
@@ -117,7 +121,7 @@ describe('a stopping server', () => {
     if (!isGone) expect(await status).toBe('0');
   });
 
-  it('finishes a long answer over HTTP that has begun', async () => {
+  it('finishes sending a long HTTP answer that it has already begun', async () => {
     const { server, call, waitsForWork } = await setUp();
     for (let at = 0; at < 12; at++)
       await call('Put', putRequest.encodeFramed({ key: Buffer.of(65 + at), value: Buffer.alloc(1_000_000) }));
@@ -136,7 +140,10 @@ describe('a stopping server', () => {
   });
 });
 
-/** Delays the second batch of a deletion. The refused attempt at the whole range comes before the first. */
+/**
+ * Delays the second batch of a deletion. That batch is the third transaction, because a refused attempt to delete the
+ * whole range comes before the first batch.
+ */
 function holdSecondBatch(): { readonly held: Promise<EtcdStore>; readonly release: () => void } {
   let release = (): void => undefined;
   const released = new Promise<void>((resolve) => (release = resolve));

@@ -8,15 +8,19 @@ import { pauseMembers } from './prepare-stop.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 /**
- * When each phase of a stop ends at the latest, counted from its start. A stop has 8 s, of which the handover takes 2.75 s at
- * most, or 4.25 s between distant members. A phase may use the time that the earlier ones have left.
+ * The latest time at which each phase of a stop ends, counted from the start of the stop. A stop may take 8 s. The
+ * handover takes at most 2.75 s of that, or 4.25 s between distant members. A phase may use any time that the earlier
+ * phases have left over.
  */
 export const STOP_ENDS_MS = { work: 6000, requests: 6400, connections: 6700, storage: 7700 } as const;
 /** How long clients are served after they were told to go elsewhere. */
 const LEAVE_MS = 1500;
-/** A connection that was used this recently may carry a request that would cross its close. */
+/** A connection that was used this recently is not closed yet, because another request may already be on its way. */
 const QUIET_MS = { usually: 250, atMost: 750 };
-/** Open work that has not advanced for this long, or for an election timeout if that is longer, is not waited for. */
+/**
+ * The stop no longer waits for open work that has made no progress for this long, or for an election timeout if that is
+ * longer.
+ */
 const STALLED_MS = 1500;
 const CHECK_MS = 5;
 
@@ -28,9 +32,10 @@ export interface ServerParts {
 }
 
 /**
- * The part of a stop that clients must not notice. etcd's clients do not retry a write that a server has refused, so
- * this server refuses nothing until it has handed over, and those clients have moved to other servers.
- * A request that takes several steps, such as a large deletion or a long list, would be left half done by a refusal too.
+ * Runs the part of a stop that clients must not notice. etcd's clients do not retry a write that a server has refused.
+ * This server therefore refuses nothing until it has handed over its leadership and those clients have moved to other
+ * servers. It also waits for requests that take several steps, such as a large deletion or a long list, because a
+ * refusal would leave them half done.
  */
 export async function finishRequests(
   { member, service, native, apis }: ServerParts,
@@ -58,7 +63,8 @@ export async function finishRequests(
   }, LEAVE_MS);
   const isAdvancing = (): boolean => idleMs() < Math.max(STALLED_MS, electionTimeoutMs ?? 0);
   const leftAt = clock.monotonicNow();
-  // A node that has not recovered has begun no work, and needs the time to end its bootstrap.
+  // Skip the wait on a node that has not recovered its data. Such a node has begun no work, and needs the time to end
+  // its bootstrap.
   if (service.hasRecovered)
     await waitWhile(
       () => apis?.isWorkingSince?.(leftAt) === true && isAdvancing(),
@@ -66,16 +72,16 @@ export async function finishRequests(
     );
   service.refuseNew();
   await within(clock, Math.max(0, endsAt - clock.monotonicNow()), service.drained());
-  // The client library moves to another node at its first refusal. A refusal is better than a close, because it
-  // says that the write had no effect. A client whose request was held back during the handover sends its next
-  // request only now.
+  // The client library moves to another node at its first refusal. A refusal is better than a closed connection,
+  // because it tells the client that the write had no effect. So wait for further requests to refuse: a client whose
+  // request was held back during the handover sends its next request only now.
   await waitWhile(() => native.wasUsedWithin(clock.monotonicNow() - beganAt + quietMs), quietMs);
 }
 
 /**
- * Returns a function that checks for progress and returns the time since the last progress. Progress is traffic
- * with a client, or entries being applied while this node has a write open. A stalled client and a write without a
- * majority produce neither.
+ * Returns a function that checks for progress and returns the time since the last progress. Progress means traffic with
+ * a client, or entries being applied while this node has a write in flight. A stalled client causes neither, and nor
+ * does a write that lacks a majority.
  */
 function watchProgress({ member, service, apis }: Omit<ServerParts, 'native'>, clock: Clock): () => number {
   let [traffic, applied] = [apis?.traffic, member.node?.status().applied];

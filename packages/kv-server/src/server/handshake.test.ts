@@ -15,7 +15,7 @@ function handshakeWith(identity: string): ReturnType<typeof handshakeOf> {
 }
 
 // A client would remember the empty identity, and refuse the cluster once it has a real one.
-it('omits the empty identity of a cluster that release 0.1.0 formed', () => {
+it('the handshake omits the empty identity of a cluster that release 0.1.0 formed', () => {
   expect(handshakeWith('')).not.toHaveProperty('identity');
   expect(handshakeWith('abc')).toHaveProperty('identity', 'abc');
 });

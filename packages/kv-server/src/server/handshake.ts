@@ -7,7 +7,7 @@ import type { FindUrl } from '../service/refusals.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 interface Parts {
-  /** Null until the server has recovered its data, like `membership`. */
+  /** Both `node` and `membership` are null until the server has recovered its data. */
   readonly node: KvNode | null;
   readonly membership: Membership | null;
   readonly stateMachine: KvStateMachine;

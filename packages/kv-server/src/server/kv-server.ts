@@ -52,17 +52,20 @@ import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
-/** Time limits for the last phases of a stop, in milliseconds. They get less if requests have taken long. */
+/**
+ * Time limits for the last phases of a stop, in milliseconds. These phases get less time if finishing the requests has
+ * taken long.
+ */
 const LINGER_MS = 1000;
 const CLOSE_MS = 2000;
-/** The interval at which `ready` checks, once a leader is known. */
+/** The interval at which `ready` checks for readiness, once a leader is known. */
 const READY_MS = 5;
 
 /** One node of a cluster with its client APIs, within this process. Created by {@link startServer}. */
 export class KvServer {
   readonly #options: CompleteOptions;
   readonly #member: Member<Replies>;
-  /** Null if this node does not know its memory. */
+  /** Null if this node does not know how much memory it may use. */
   readonly #memory: MemberMemory | null;
   readonly #memoryReports: MemoryReports | null;
   readonly #stateMachine: KvStateMachine;
@@ -104,7 +107,8 @@ export class KvServer {
     this.#memory = memory;
     this.#monitor.quotaSetBy = () => memory?.quotaSetBy ?? [];
     const { syncs } = this.#monitor.meters;
-    // A test may await a write without advancing its own clock.
+    // Delay commits only with the system clock, because a test with its own clock may await a write without advancing
+    // that clock.
     const delaysCommits = complete.clock === systemClock;
     this.#member = new Member(
       { ...options, delaysCommits, onSync: (what, ms) => syncs[what].observe(ms) },
@@ -164,7 +168,7 @@ export class KvServer {
     return advertisedUrl(this.#options.advertiseClients ?? `http://${address}`, this.#options);
   }
 
-  /** @internal Where this node listens for clients, whatever it advertises. */
+  /** @internal The address at which this node listens for clients, regardless of the address that it advertises. */
   get clientAddress(): Address {
     return this.#listener?.address ?? this.#options.listenClients;
   }
@@ -174,7 +178,7 @@ export class KvServer {
     return this.#stateMachine.level;
   }
 
-  /** @internal The memory of keys, values and history. */
+  /** @internal The memory that the keys, the values and the history take. */
   get storeBytes(): number {
     return this.#stateMachine.heldBytes;
   }
@@ -208,8 +212,8 @@ export class KvServer {
   }
 
   /**
-   * Status of the node, or null before it has recovered. With `withHash`, also a digest of its state, which takes
-   * time in proportion to that.
+   * The status of the node, or null before it has recovered. With `withHash`, the status includes a digest of the
+   * node's state, which takes time in proportion to the size of that state.
    */
   status(withHash = false): ServerStatus | null {
     return this.#monitor.status(withHash);
@@ -221,8 +225,8 @@ export class KvServer {
   }
 
   /**
-   * Resolves once this node serves: it has caught up with a leader, and offers every operation that all members know.
-   * Rejects with `stopped` when the node ends first.
+   * Resolves once this node is serving, which means that it has caught up with a leader and offers every operation that
+   * all members support. Rejects with `stopped` if the node stops first.
    */
   async ready(): Promise<void> {
     while (!this.#hasEnded) {
@@ -234,9 +238,9 @@ export class KvServer {
   }
 
   /**
-   * Stops gracefully within 8 s: fails readiness, transfers leadership, sends clients elsewhere, finishes their
-   * requests, and closes. Acknowledged writes are durable. Safe to call twice. `shutdownDelayMs` and `shutdownWaitMs`
-   * come on top.
+   * Stops the server gracefully within 8 s. The server fails its readiness check, transfers leadership, sends clients
+   * elsewhere, finishes their requests, and closes. Acknowledged writes are durable. It is safe to call this method
+   * twice. The times `shutdownDelayMs` and `shutdownWaitMs` are added to the 8 s.
    */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
@@ -247,12 +251,15 @@ export class KvServer {
     await this.stop();
   }
 
-  /** @internal Call periodically if the limit of `headroom` can change, so that the other members learn it. */
+  /**
+   * @internal Reports this node's memory to the other members. Call it periodically if the limit of `headroom` can
+   * change.
+   */
   reportMemory(): void {
     this.#memoryReports?.sendIfDue();
   }
 
-  /** @internal Opens everything, or closes again what was opened before something failed. */
+  /** @internal Opens all parts of the server. If one part fails, closes the parts that were already opened. */
   async run(): Promise<void> {
     try {
       await this.#open();

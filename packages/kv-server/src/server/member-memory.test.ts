@@ -14,7 +14,9 @@ const [tiny, small, large] = [256, 512, 4096].map((size) => stateMemoryOf(size *
 const within = (stateMemory: number): Settings => settingsWithin(stateMemory, INITIAL_SETTINGS);
 
 interface Cluster {
-  /** What n2, n3 and so on have reported; undefined for one that was not met. */
+  /**
+   * The memory that n2, n3 and so on have reported. Undefined stands for a member that n1 has not been in contact with.
+   */
   readonly others: readonly (number | string | undefined)[];
   readonly current: Settings;
   /** The memory of n1, the leader. */
@@ -51,13 +53,13 @@ function memoryOf({
 const fit = (cluster: Cluster): Settings => memoryOf(cluster).fit(cluster.settings ?? INITIAL_SETTINGS);
 
 describe('the limits of a cluster', () => {
-  it('follow the smallest member, both down and up', () => {
+  it('follow the memory of the smallest member, whether that lowers or raises them', () => {
     expect(fit({ others: [small], current: within(large) })).toEqual(within(small));
     expect(fit({ others: [large], current: within(large), own: small })).toEqual(within(small));
     expect(fit({ others: [large], current: within(small) })).toEqual(within(large));
   });
 
-  it('may fall, but do not rise, while a member has not been met', () => {
+  it('may fall, but do not rise, while the leader has had no contact with some member', () => {
     const others = [undefined];
     expect(fit({ others, current: within(small) })).toEqual(within(small));
     expect(fit({ others, current: within(large), own: small })).toEqual(within(small));
@@ -68,12 +70,12 @@ describe('the limits of a cluster', () => {
     expect(fit({ others: ['many', '', '-1'], current: within(small) })).toEqual(within(large));
   });
 
-  it('take an explicit quota while a member has not been met', () => {
+  it('use an explicitly configured quota even while the leader has had no contact with some member', () => {
     const settings = { ...INITIAL_SETTINGS, quotaBytes: 0 };
     expect(fit({ others: [undefined], current: within(small), own: small, settings }).quotaBytes).toBe(0);
   });
 
-  it('name the members that set the quota', () => {
+  it('are reported together with the members whose memory determines the quota', () => {
     const setBy = (cluster: Cluster): readonly string[] => memoryOf(cluster).quotaSetBy;
     expect(setBy({ others: [large, large, tiny], current: within(tiny) })).toEqual(['n4']);
     expect(setBy({ others: [large, large, undefined], current: within(tiny) })).toEqual(['n4']);
@@ -85,7 +87,7 @@ describe('the limits of a cluster', () => {
 describe('a member that is too small for the data', () => {
   const three = { others: [large, large], current: within(large), usedMebibytes: 20 };
 
-  it('is not admitted, also under an explicit quota', () => {
+  it('is not admitted, even if the quota is set explicitly', () => {
     expect(memoryOf(three).whyTooSmall(tiny)).toMatch(/quota of 8 MiB, and the data take 20 MiB/);
     expect(
       memoryOf({ ...three, settings: { ...INITIAL_SETTINGS, quotaBytes: 0 } }).whyTooSmall(tiny),
@@ -93,7 +95,7 @@ describe('a member that is too small for the data', () => {
     expect(memoryOf(three).whyTooSmall(small)).toBeNull();
   });
 
-  it('is never a member with about as much memory as the current ones, even if the store is full', () => {
+  it('has clearly less memory than the current members: a node of about their size is admitted even if the store is full', () => {
     const full = memoryOf({ own: small, others: [small, small], current: within(small), usedMebibytes: 83 });
     expect(full.whyTooSmall(small - 9 * MIB)).toBeNull();
     expect(full.problems).toEqual([]);

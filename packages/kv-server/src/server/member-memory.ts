@@ -6,24 +6,27 @@ import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { MEMORY_FACT } from './memory-reports.ts';
 
-/** The share of a quota from which a store is nearly full, and from which two quotas count as about equal. */
+/**
+ * A store counts as nearly full from this share of its quota on. Likewise, two quotas count as about equal if the
+ * smaller is at least this share of the larger.
+ */
 const NEARLY = 0.8;
 const MIB = 1_048_576;
 
 export interface MemberMemoryOptions {
   /** This node's memory for the replicated state. */
   readonly stateMemory: () => number;
-  /** What this node is configured with; an absent quota follows from the members' memory. */
+  /** The settings that this node is configured with. If they have no quota, it is derived from the members' memory. */
   readonly settings: Settings;
   readonly stateMachine: Pick<KvStateMachine, 'settings'> & {
     readonly store: { readonly bytesWithOverhead: number };
   };
-  /** Null until the node has recovered, like `transport`. */
+  /** Both `node` and `transport` return null until the node has recovered. */
   readonly node: () => Pick<RaftNode<unknown>, 'id' | 'status'> | null;
   readonly transport: () => Pick<Transport, 'peerFacts'> | null;
 }
 
-/** A member that has reported its memory, and the quota that fits into it. */
+/** A member that has reported its memory, and the quota that fits into that memory. */
 interface Sized {
   readonly id: NodeId;
   readonly stateMemory: number;
@@ -31,17 +34,17 @@ interface Sized {
 }
 
 interface Survey {
-  /** The members that the limits must fit. */
+  /** The members whose memory the limits must fit into. */
   readonly counted: readonly Sized[];
   readonly tooSmall: readonly Sized[];
-  /** The members that this process has not met. */
+  /** The members that this process has not been in contact with yet. */
   readonly unmet: readonly NodeId[];
 }
 
 /**
- * Fits the limits of the cluster to the member with the least memory. A member that is too small for the data would
- * then stop all writes. So such a node is not admitted, and a member that returns with too little memory is
- * ignored.
+ * Fits the limits of the cluster to the member with the least memory. Under that rule alone, a member that is too small
+ * for the existing data would stop all writes. Such a node is therefore not admitted as a new member, and an existing
+ * member that returns with too little memory is left out of the calculation.
  */
 export class MemberMemory {
   readonly #options: MemberMemoryOptions;
@@ -55,7 +58,8 @@ export class MemberMemory {
     const { counted, unmet } = this.#survey();
     const fitted = settingsWithin(this.#leastOf(counted), settings);
     if (unmet.length === 0 && this.#options.node() !== null) return fitted;
-    // The absent member may be the smallest, and must be able to rejoin, so no limit rises meanwhile.
+    // A member whose memory is not known yet may be the smallest, and it must be able to rejoin. No limit is therefore
+    // raised until its memory is known.
     const current = this.#options.stateMachine.settings;
     const noHigher = (name: 'quotaBytes' | 'maxAnswerMemoryBytes'): number =>
       settings[name] ?? Math.min(fitted[name] ?? Infinity, current[name] || Infinity);
@@ -70,7 +74,7 @@ export class MemberMemory {
     };
   }
 
-  /** The members whose memory sets the quota; none if an option sets it. */
+  /** The members whose memory determines the quota. The list is empty if an option sets the quota. */
   get quotaSetBy(): string[] {
     const { quotaBytes = 0, quotaCountsOverhead } = this.#options.stateMachine.settings;
     if (quotaCountsOverhead !== true) return [];
@@ -79,7 +83,7 @@ export class MemberMemory {
     return smallest.length > 0 ? smallest.map(({ id }) => id) : [...unmet];
   }
 
-  /** What is wrong with each member that is too small for the data. */
+  /** A description of the problem for each member that is too small for the data. */
   get problems(): readonly string[] {
     return this.#survey().tooSmall.map(({ id, quotaBytes }) => `${id} ${this.#describe(quotaBytes)}`);
   }
@@ -108,7 +112,8 @@ export class MemberMemory {
     }));
     const present = settings.quotaBytes === undefined ? (stateMachine.settings.quotaBytes ?? 0) : 0;
     const small = sized.filter(({ quotaBytes }) => this.#isTooSmall(quotaBytes, present));
-    // The cluster survives a minority that runs out of memory. A majority needs the protection of the quota.
+    // Ignore small members only if they are a minority of the voters, because the cluster survives if a minority runs
+    // out of memory. A majority must be protected by a lower quota.
     const { voters } = configuration;
     const tooSmall = 2 * small.filter(({ id }) => voters.includes(id)).length < voters.length ? small : [];
     return {

@@ -3,7 +3,10 @@ import { membersOf, type Member, type PeerHooks } from '@seaworthy/replica/inter
 
 /** The handshake field, and the peer request, in which a node reports its memory for the replicated state, in bytes. */
 export const MEMORY_FACT = 'stateMemory';
-/** A report may be lost, or overtaken by an earlier one or by a handshake, so it is repeated. */
+/**
+ * The interval at which a report is repeated. A report may be lost, or be overwritten by an earlier report or a
+ * handshake that arrives later.
+ */
 const REPEAT_MS = 10_000;
 
 type Peers = Pick<Member<unknown>, 'node' | 'network' | 'transport'>;
@@ -16,7 +19,10 @@ export class MemoryReports {
   readonly #clock: Clock;
   readonly #stateMemory: () => number;
   readonly #member: () => Peers;
-  /** Keyed by the facts of the peer's last handshake, so that the next handshake replaces the report. */
+  /**
+   * The facts of each peer, updated with its latest report. The map is keyed by the facts of the peer's last handshake,
+   * so that the next handshake replaces the report.
+   */
   readonly #updated = new WeakMap<PeerFacts, PeerFacts>();
   #sent: number;
   #repeatAt = Infinity;
@@ -28,7 +34,7 @@ export class MemoryReports {
     this.#sent = stateMemory();
   }
 
-  /** The facts of a peer's handshake, with the memory that it has reported since. */
+  /** The facts from a peer's handshake, updated with the memory that the peer has reported since. */
   peerFacts(peer: NodeId): PeerFacts | undefined {
     const facts = this.#member().transport?.peerFacts(peer);
     return facts && (this.#updated.get(facts) ?? facts);
@@ -48,7 +54,7 @@ export class MemoryReports {
     };
   }
 
-  /** Call periodically. A node whose memory has never changed sends nothing. */
+  /** Sends a report if one is due. Call it periodically. A node whose memory has never changed sends nothing. */
   sendIfDue(): void {
     const { node, network } = this.#member();
     const [bytes, now] = [this.#stateMemory(), this.#clock.monotonicNow()];

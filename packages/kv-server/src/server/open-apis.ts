@@ -40,11 +40,11 @@ export interface ApiDependencies {
   readonly accounts: Accounts;
   readonly backups: Backups;
   readonly defragment: () => Promise<boolean>;
-  /** For all connections of clients; null where they are not encrypted. */
+  /** The certificates for all client connections, or null if those connections are not encrypted. */
   readonly certificates: Certificates | null;
 }
 
-/** Opens the custom APIs of the options, or else the client ports. */
+/** Opens the custom APIs that the options specify, or otherwise the standard client ports. */
 export async function openApis(options: CompleteOptions, dependencies: ApiDependencies): Promise<ClientApis> {
   const { listenClients, listenHealth: health, clock, onWarning, openApis: open } = options;
   const { service, machine, native, monitor } = dependencies;
@@ -139,7 +139,8 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     origins,
     refuse,
     refuseUpgrade: refusePage,
-    // Without a delay, a client that is sent away early would reconnect just as the port closes.
+    // Send clients away early only if the stop has a delay or a wait. Otherwise, such a client would reconnect just as
+    // the port closes.
     isDraining: () => monitor.stopping && options.shutdownDelayMs + options.shutdownWaitMs > 0,
     tls,
   });

@@ -2,7 +2,10 @@ import { Certificates, tryForClients } from '@seaworthy/replica/internal';
 
 import type { CompleteOptions } from './server-options.ts';
 
-/** The certificates for clients; null without TLS. Warns of options that do not go with them. */
+/**
+ * Opens the certificates for client connections, or returns null without TLS. Warns about options that conflict with
+ * the TLS setup.
+ */
 export async function openClientCertificates(options: CompleteOptions): Promise<Certificates | null> {
   const { tls, advertiseClients, onWarning } = options;
   if (tls === undefined) return null;
@@ -30,8 +33,8 @@ export async function openClientCertificates(options: CompleteOptions): Promise<
 }
 
 /**
- * A server that takes only TLS never sends clients to an `http://` address, where they would show their
- * tokens in clear.
+ * The URL to advertise to clients. A server that accepts only TLS never sends clients to an `http://` address, where
+ * they would send their tokens in clear text.
  */
 export function advertisedUrl(url: string, { tls }: Pick<CompleteOptions, 'tls'>): string {
   return tls === undefined || tls.isOptional === true ? url : url.replace(/^http:/i, 'https:');

@@ -12,9 +12,9 @@ import type { KvService } from '../service/kv-service.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 const PAUSE = 'pause-for-handover';
-/** The longest that the leader waits for the members' requests in flight: a stop has 8 s in all. */
+/** The longest time that the leader waits for the members' requests in flight. The whole stop may take only 8 s. */
 const MAX_PAUSE_MS = 2250;
-/** How long it then waits for its successor. */
+/** How long the leader then waits for its successor to take over. */
 const TRANSFER_MS = 1000;
 const RETRY_MS = 250;
 
@@ -37,8 +37,9 @@ export function withHandover(hooks: PeerHooks, service: KvService): PeerHooks {
 }
 
 /**
- * The part of a stop in which the server still serves: it hands over, lets load balancers notice that it is not
- * ready, and waits until its cluster can do without it. Takes at most the delay and the wait of the options.
+ * Runs the first part of a stop, during which the server still serves. The server hands over its leadership, lets load
+ * balancers notice that it is not ready, and waits until its cluster can do without it. This takes at most
+ * `shutdownDelayMs` plus `shutdownWaitMs`.
  */
 export async function prepareStop(
   member: Member<unknown>,
@@ -63,7 +64,7 @@ export async function prepareStop(
       report(reason);
       await pause(clock, RETRY_MS);
     }
-    // A leader that stopped meanwhile may have chosen this node.
+    // Hand over again, because a leader that stopped meanwhile may have chosen this node as its successor.
     await handOver();
   };
   const isInTime = await within(clock, shutdownDelayMs + shutdownWaitMs, prepare());
@@ -92,7 +93,10 @@ async function handOverPaused(
   await within(timing.clock, TRANSFER_MS, member.node.transferLeadership(successor));
 }
 
-/** On a leader that has a possible successor: makes all members hold back requests until there is a new leader. */
+/**
+ * Makes all members hold back requests until there is a new leader. This has an effect only on a leader that has a
+ * possible successor.
+ */
 export async function pauseMembers(
   { node, network }: Member<unknown>,
   service: KvService,

@@ -21,7 +21,7 @@ afterEach(async () => {
   await cluster.close();
 });
 
-it('resolves `ready` on each member of a new cluster once it offers every operation', async () => {
+it('`ready` resolves on each member of a new cluster once that member offers every operation', async () => {
   const names = ['n1', 'n2', 'n3'];
   await cluster.setMembers(...names);
   const servers = await Promise.all(names.map((name) => cluster.start(name)));
@@ -29,7 +29,7 @@ it('resolves `ready` on each member of a new cluster once it offers every operat
   expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });
 
-it('resolves `ready` in a cluster whose level cannot rise, because members report an older release', async () => {
+it('`ready` resolves even if the feature level cannot rise because members report an older release', async () => {
   const network = new MemoryNetwork({ clock: systemClock, random: systemRandom });
   const members = new Map(['n1', 'n2', 'n3'].map((name) => [name, { host: `${name}.invalid`, port: 7500 }]));
   const start = (name: string) =>
@@ -45,13 +45,13 @@ it('resolves `ready` in a cluster whose level cannot rise, because members repor
   expect(levels).toEqual([3, 3, 3]);
 });
 
-it('resolves `ready` once the user root exists, before which clients are refused', async () => {
+it('`ready` resolves only once the user root exists, because clients are refused until then', async () => {
   const server = await cluster.start('n1', { rootPassword: 'a long enough password' });
   await server.ready();
   expect(server.service.privileges.guard.awaitsUsers).toBe(false);
 });
 
-it('fails every health route of a server that is stopping', async () => {
+it('a server that is stopping fails every health route', async () => {
   // The delay ends when the test says so.
   let endDelay = (): void => undefined;
   const schedule: Clock['schedule'] = (ms, run) => {

@@ -39,57 +39,64 @@ import type { TracingOptions } from '../tracing/tracer.ts';
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
-  /** 1 to 63 letters, digits, dots, underscores and hyphens, a letter or digit first. */
+  /** The node's name: 1 to 63 letters, digits, dots, underscores and hyphens, starting with a letter or digit. */
   readonly nodeId: string;
   /** Default `seaworthy`. */
   readonly clusterId?: string;
   /**
-   * All nodes of a new cluster with their peer addresses, including this one. The cluster forms once all of
-   * them have been seen. From then on its data define the members, and this list only helps to find them.
-   * Default: this node alone.
+   * All nodes of a new cluster with their peer addresses, including this node. The cluster forms once all of them have
+   * been seen. From then on, the cluster's data defines the members, and this list only helps to find them. Default:
+   * this node alone.
    */
   readonly members?: ReadonlyMap<string, Address>;
   /**
-   * Instead of `members`: at least `expect` nodes form the cluster, at the addresses (`host:port`) that
+   * An alternative to `members`. The cluster is formed by at least `expect` nodes, at the addresses (`host:port`) that
    * `find` returns.
    */
   readonly discover?: Discovery;
-  /** @internal With `discover`: the members follow the nodes that an orchestrator wants. */
+  /**
+   * @internal Together with `discover`, makes the membership follow the set of nodes that an orchestrator wants to run.
+   */
   readonly orchestration?: Orchestration | undefined;
-  /** How long the server still serves after {@link KvServer.stop} was called, while it is not ready. Default 0. */
+  /**
+   * How long the server keeps serving after {@link KvServer.stop} was called. It reports itself as not ready during
+   * that time. Default 0.
+   */
   readonly shutdownDelayMs?: number;
-  /** How much longer it may serve, while the majority of its cluster depends on it. Default 0. */
+  /**
+   * How much longer a stopping server may keep serving if its cluster would lose its majority without it. Default 0.
+   */
   readonly shutdownWaitMs?: number;
   /**
-   * Peer addresses (`host:port`) of a cluster that this node joins if it has no data. If empty, it waits for
-   * an invitation.
+   * The peer addresses (`host:port`) of a cluster that this node joins if it has no data. If the list is empty, the
+   * node waits for an invitation.
    */
   readonly join?: readonly string[];
-  /** The node's role in that cluster once it has caught up. Default `voter`. */
+  /** The role that the node takes in the joined cluster once it has caught up. Default `voter`. */
   readonly joinAs?: 'voter' | 'learner';
   /**
-   * Where peers reach this node. Default: its address in {@link KvServerOptions.members}, else where it
-   * listens.
+   * The address at which peers reach this node. The default is the node's address in {@link KvServerOptions.members}
+   * or, failing that, the address at which it listens.
    */
   readonly advertisePeers?: Address;
   /** Default 127.0.0.1 at any free port. */
   readonly listenClients?: Address;
-  /** Where clients can send lines of JSON. Default: nowhere. */
+  /** The address of the line protocol, at which clients can send lines of JSON. By default, it is not served. */
   readonly listenLines?: Address | undefined;
   /** Default 127.0.0.1 at any free port. */
   readonly listenPeers?: Address;
   /**
-   * Where health checks and metrics are answered as well, so that no number of clients delays them. Default:
-   * nowhere.
+   * An additional address for health checks and metrics, so that clients cannot delay them however many there are. By
+   * default, there is none.
    */
   readonly listenHealth?: Address | undefined;
-  /** The path of a Unix socket that answers as `listenHealth` does. Default: none. */
+  /** The path of a Unix socket that serves the same requests as `listenHealth`. Default: none. */
   readonly healthSocket?: string | undefined;
   /** The URL that other nodes send clients to. Default: where the server listens for clients. */
   readonly advertiseClients?: string;
   /**
-   * Public host names, or patterns such as `*.example.com`, under which browsers may use this server without
-   * TLS. Default: that of `advertiseClients`.
+   * Public host names, or patterns such as `*.example.com`, under which browsers may use this server without TLS.
+   * Default: the host name of `advertiseClients`.
    */
   readonly allowedHosts?: readonly string[] | undefined;
   /** Origins whose web pages may use this server, such as `https://app.example.com`, or `*` for all. Default: none. */
@@ -98,58 +105,62 @@ export interface KvServerOptions extends EngineOptions {
   /** The shared secret with which the nodes authenticate each other. Default: none. */
   readonly secret?: string | null;
   /**
-   * If the cluster has no users, it creates the user `root` with this password and turns access control on.
-   * Until it has users, this server refuses clients with `busy`. Default: none.
+   * If the cluster has no users, the server creates the user `root` with this password and turns access control on.
+   * Until the cluster has users, this server refuses clients with `busy`. Default: none.
    */
   readonly rootPassword?: string | undefined;
   /** Whether the access control that `rootPassword` turns on has the strict rules. Default false. */
   readonly strictAccess?: boolean | undefined;
   /** @internal Called in place of forming a new cluster. The server should then be stopped. */
   readonly onNewCluster?: () => void;
-  /** Default: clients are not encrypted. */
+  /** TLS for client connections. By default, they are not encrypted. */
   readonly tls?: ClientTls | undefined;
   /** Default: traffic between nodes is not encrypted. */
   readonly peerTls?: PeerTls | undefined;
   /**
-   * Whether the node drops damaged data from its disk and restores them from its peers. Default: if it has
-   * peers.
+   * Whether the node drops damaged data from its disk and restores that data from its peers. By default, it does so if
+   * it has peers.
    */
   readonly repair?: boolean;
-  /** How often all that is stored is read again and verified; 0 for never. Default six hours. */
+  /** The interval at which all stored data is read again and verified, or 0 for never. Default six hours. */
   readonly scrubEveryMs?: number;
-  /** The least time between two comparisons of the members' data; 0 for never. Default five minutes. */
+  /** The minimum time between two comparisons of the members' data, or 0 to never compare. Default five minutes. */
   readonly compareEveryMs?: number;
   /**
-   * Whether a follower forwards all writes to the leader instead of redirecting clients. Default false: it
-   * forwards only for clients that may be unable to reach the leader.
+   * Whether a follower forwards all writes to the leader instead of redirecting clients. The default is false, in which
+   * case a follower forwards writes only for clients that may be unable to reach the leader.
    */
   readonly forwardProposals?: boolean;
   /**
-   * Whether this node waits until a program adds it with `node.changeMembership` on the leader, instead of
-   * being a founder. Default false. See {@link KvServerOptions.join} for a node that adds itself.
+   * Whether this node waits until a program adds it with `node.changeMembership` on the leader, instead of founding a
+   * cluster. Default false. See {@link KvServerOptions.join} for a node that adds itself.
    */
   readonly waitToBeAdded?: boolean;
   readonly limits?: Limits;
   /**
-   * The memory that this server may use, in bytes. Unless {@link KvServerOptions.settings} name a quota, a leader derives it from the
-   * member that has the least. Default: unknown, as the program may need any part of its memory itself; the server derives no limits.
+   * The memory that this server may use, in bytes. Unless {@link KvServerOptions.settings} specify a quota, the leader
+   * derives the quota from the member that has the least memory. By default, the memory is unknown and the server
+   * derives no limits, because the embedding program may need any share of the memory for itself.
    */
   readonly memoryBytes?: number | undefined;
-  /** @internal The sampler of that memory, if the process has one. */
+  /** @internal The sampler that measures the use of `memoryBytes`, if the process has one. */
   readonly headroom?: Headroom;
   /**
-   * Bytes of requests in memory, of all clients. Default 64 MiB, or a sixteenth of `memoryBytes` if that is
-   * less.
+   * The memory limit for the requests of all clients together, in bytes. Default 64 MiB, or a sixteenth of
+   * `memoryBytes` if that is less.
    */
   readonly maxRequestMemoryBytes?: number;
   /**
-   * Bulk work is throttled while it delays light clients by more than this many milliseconds; 0: never.
-   * Default 5.
+   * Bulk work is throttled while it delays light clients, which have few requests in flight, by more than this many
+   * milliseconds. 0 turns throttling off. Default 5.
    */
   readonly maxQueueDelayMs?: number;
   /** Rate limits per caller and in total. Default: none. */
   readonly rates?: RateLimits;
-  /** Default 10,000, or fewer, so that the process keeps some descriptors for files and peers. */
+  /**
+   * The maximum number of client connections. Default 10,000, or fewer if that is needed to leave the process some
+   * descriptors for files and peers.
+   */
   readonly maxConnections?: number;
   /** Records spans for requests. Default: no tracing. */
   readonly tracing?: TracingOptions | undefined;
@@ -163,16 +174,17 @@ export interface KvServerOptions extends EngineOptions {
   readonly authorise?: Authorise;
   /**
    * Functions that wrap each request that this node receives, after authentication and before anything is proposed. The
-   * first is the outermost. Default: none.
+   * first function is the outermost. Default: none.
    */
   readonly interceptors?: readonly ServerInterceptor[] | undefined;
   readonly clock?: Clock;
   readonly random?: Random;
-  /** Default: {@link KvServerOptions.dataDirectory} on the files of this machine. */
+  /** Opens the storage. By default, it is {@link KvServerOptions.dataDirectory} in the local file system. */
   readonly openStorage?: () => Promise<OpenStorage>;
   /**
-   * Default: WebSockets on {@link KvServerOptions.listenPeers}. Unless a custom transport uses the hooks and
-   * offers `open` and `ask`, as that of `@seaworthy/transport-ws` does, the options alone define the members.
+   * Creates the transport between nodes. The default is WebSockets on {@link KvServerOptions.listenPeers}. A custom
+   * transport should use the hooks and offer `open` and `ask`, as the transport of `@seaworthy/transport-ws` does.
+   * Otherwise, the members are defined by the options alone.
    */
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   /** Default: HTTP and WebSockets on {@link KvServerOptions.listenClients}. */
@@ -183,13 +195,13 @@ export interface KvServerOptions extends EngineOptions {
   readonly onEvent?: (event: NodeEvent) => void;
   readonly onWarning?: (warning: Warning) => void;
   /**
-   * Called when the cluster has removed this node, which should then stop. Default: it keeps running, and can
-   * be added again.
+   * Called when the cluster has removed this node. The node should then be stopped. By default, it keeps running and
+   * can be added again.
    */
   readonly onRemoved?: () => void;
   /**
-   * How long a node waits, before it forms a cluster alone, for calls from peers that count it as their
-   * member. Default 0.
+   * How long a node waits before it forms a cluster alone. The wait gives peers that already count it as a member a
+   * chance to contact it. Default 0.
    */
   readonly peerDetectionMs?: number;
   /** @deprecated Use {@link KvServerOptions.peerDetectionMs}. */
@@ -206,7 +218,7 @@ export type CompleteOptions = Required<Omit<KvServerOptions, OptionalParts>> &
   Pick<KvServerOptions, OptionalParts> & {
     readonly id: NodeId;
     readonly interceptors: readonly ServerInterceptor[];
-    /** The part of the present memory that is left for the replicated state; null where that is unknown. */
+    /** The part of the current memory limit that is left for the replicated state, or null if the limit is unknown. */
     readonly stateMemory: (() => number) | null;
   };
 
@@ -242,7 +254,7 @@ type OptionalParts =
   | 'repair';
 
 const ANY_LOCAL: Address = { host: '127.0.0.1', port: 0 };
-/** The history of a server that does not know its memory. */
+/** The size of the history on a server that does not know how much memory it may use. */
 const EMBEDDED_HISTORY_BYTES = 64 * 1_048_576;
 const DEFAULT_MAX_CONNECTIONS = 10_000;
 export const DEFAULT_COMPARE_EVERY_MS = 300_000;
@@ -253,7 +265,8 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);
   // The buffers keep their sizes when the limit changes.
   const buffers = memoryBytes === undefined ? null : buffersFor(memoryBytes);
-  // A restart recomputes the sizes of the buffers, and that must not lower the quota.
+  // Take the smaller of two results: with the current sizes of the buffers, and with the sizes that a restart would
+  // compute. That way, a restart does not lower the quota.
   const stateMemory = (): number =>
     Math.min(
       stateMemoryOf(headroom.limitBytes, { ...buffers, ...options }),

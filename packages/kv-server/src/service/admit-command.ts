@@ -10,7 +10,10 @@ import { refusal } from './refusals.ts';
 import type { RequestCounters } from './request-counters.ts';
 import type { KvServiceOptions } from './service-options.ts';
 
-/** Parses a command into `request` and counts it. Returns its operation, or why it is invalid or not authorised. */
+/**
+ * Parses a command into `request` and counts it. Returns the command's operation, or a refusal if the command is
+ * invalid or not authorised.
+ */
 export function admitCommand(
   request: CommandReader,
   encoded: Uint8Array,

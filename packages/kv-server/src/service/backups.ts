@@ -8,7 +8,10 @@ import { TRUSTED } from './request-context.ts';
 
 /** A backup that is not read for this long ends, because the old state that it pins takes memory. */
 const IDLE_MS = 300_000;
-/** Each open backup may pin as much memory as the store itself, if all keys are overwritten meanwhile. */
+/**
+ * The maximum number of open backups. If all keys are overwritten while a backup is open, it pins as much memory as the
+ * store itself takes.
+ */
 const MAX_OPEN = 2;
 /** A backup that is not read for this long may be evicted for a new one. */
 const QUIET_MS = 10_000;
@@ -19,7 +22,7 @@ export interface BegunBackup {
   readonly id: string;
   readonly revision: number;
   readonly keys: number;
-  /** Whether it may lack writes that were acknowledged before it began. */
+  /** Whether the backup may lack writes that were acknowledged before it began. */
   readonly possiblyStale: boolean;
 }
 
@@ -41,7 +44,9 @@ export class Backups {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #open = new Map<string, Backup>();
-  /** Called when a backup was ended because the old values that it keeps would get the process killed. */
+  /**
+   * Called when a backup was aborted because the old values that it keeps in memory would have got the process killed.
+   */
   onEnded: () => void = () => undefined;
 
   constructor(service: KvService, machine: KvStateMachine, clock: Clock, random: Random) {
@@ -52,8 +57,9 @@ export class Backups {
   }
 
   /**
-   * Captures the state with every acknowledged write or, if `serializable`, as this replica has applied it.
-   * Null if too many backups are open. Rejects with an `ErrorReply`, also if the caller lacks the root role.
+   * Begins a backup. It captures a state that includes every acknowledged write or, if `serializable` is set, the state
+   * that this replica has applied. Resolves with null if too many backups are open. Rejects with an `ErrorReply`, for
+   * example if the caller lacks the root role.
    */
   async begin(caller: Caller, serializable: boolean): Promise<BegunBackup | null> {
     await this.#readAnyKey(serializable);
@@ -95,8 +101,8 @@ export class Backups {
   }
 
   /**
-   * The piece with this number, which must be the last one read or the next; null past the end. Undefined for
-   * an unknown backup or any other number.
+   * Reads the piece with this number, which must be either the most recently read piece or the next piece. Resolves
+   * with null past the end of the backup. Resolves with undefined for an unknown backup or any other number.
    */
   async read(id: string, number: number): Promise<Uint8Array | null | undefined> {
     const backup = this.#open.get(id);
@@ -120,8 +126,8 @@ export class Backups {
   }
 
   /**
-   * After a linearizable read the replica is current. A leader needs one too: it may have been deposed
-   * without knowing it.
+   * Reads an arbitrary key, because the replica is up to date after a linearizable read. Even a leader needs this read,
+   * since it may have been deposed without knowing it.
    */
   #readAnyKey(serializable: boolean): Promise<void> {
     const read = encodeCommand({ op: 'get', key: Uint8Array.of(0), serializable });

@@ -3,12 +3,15 @@ import { COMMAND_HEADER_BYTES, type ErrorReply } from '@seaworthy/client/wire';
 import { refusal } from './refusals.ts';
 import type { KvServiceOptions } from './service-options.ts';
 
-/** The longest compare-and-set plus a margin. A longer command would not fit into a message between peers. */
+/**
+ * The size of the longest possible compare-and-set, plus a margin. A longer command would not fit into a message
+ * between peers.
+ */
 const MAX_COMMAND_BYTES = 10 * 1_048_576;
 
 /**
- * Why a command is too long for the log, or null. `isAgreeing`: this leader's settings are not committed yet,
- * so replicas would still refuse a value above the previous leader's limit.
+ * Why a command is too long for the log, or null if it is not. `isAgreeing` means that this leader's settings are not
+ * committed yet, so replicas would still refuse a value above the previous leader's limit.
  */
 export function whyTooLong(
   { length }: Uint8Array,

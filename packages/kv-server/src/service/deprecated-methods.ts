@@ -5,7 +5,7 @@ import type { Caller } from './auth/caller.ts';
 import type { RequestContext } from './request-context.ts';
 import type { OnChanges, OpenWatch } from './watch/watches.ts';
 
-/** The released members of `KvService` that have a successor. They keep working. */
+/** The members of `KvService` that were released and have since been replaced. They keep working. */
 export abstract class DeprecatedMethods {
   abstract readonly bulkThrottle: BulkThrottle;
   abstract execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void;
@@ -16,7 +16,10 @@ export abstract class DeprecatedMethods {
     return this.bulkThrottle;
   }
 
-  /** @deprecated Use {@link KvService.execute}. Here a missing `caller` may do everything. */
+  /**
+   * @deprecated Use {@link KvService.execute}. In this method, a request without a `caller` is allowed to do
+   * everything.
+   */
   handle(
     encoded: Uint8Array,
     respond: ReplyCallback,
@@ -28,7 +31,10 @@ export abstract class DeprecatedMethods {
     this.execute(encoded, respond, { caller, forwardWrites, isLightClient, whenWritable });
   }
 
-  /** @deprecated Use {@link KvService.openWatch}. Here a missing `caller` may do everything. */
+  /**
+   * @deprecated Use {@link KvService.openWatch}. In this method, a request without a `caller` is allowed to do
+   * everything.
+   */
   watch(
     encoded: Uint8Array,
     onChanges: OnChanges,

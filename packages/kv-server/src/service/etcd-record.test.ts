@@ -22,8 +22,9 @@ import { FakeNode } from '../testing/fake-node.ts';
 import { KvService } from './kv-service.ts';
 
 /*
- * What went wrong in etcd, as the track record of its robustness tests lists it, each as a test of this store. The numbers are those of
- * etcd's issues. Those about Raft are among the scenarios of `@seaworthy/core`: 14370, 18055 and 20418.
+ * These tests check this store for the bugs that are listed in the track record of etcd's robustness tests. The numbers
+ * in the titles are etcd's issue numbers. The bugs that concern Raft (14370, 18055 and 20418) are covered by the
+ * scenarios of `@seaworthy/core` instead.
  */
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
@@ -94,7 +95,7 @@ function apply(machine: KvStateMachine, log: readonly Uint8Array[], from: number
 const replica = (secret: number): KvStateMachine => new KvStateMachine([secret, secret], { spareBytes: 0 });
 
 describe('replicas that crash at any point', () => {
-  it('13766, 14685, 17780, 18667: come back with the revisions, answers and history of those that did not', async () => {
+  it('13766, 14685, 17780, 18667: come back with the same revisions, answers and history as replicas that did not crash', async () => {
     for (let seed = 1; seed <= 12; seed++) {
       const log = someLog(seed);
       const random = new SeededRandom(seed);
@@ -108,7 +109,7 @@ describe('replicas that crash at any point', () => {
         at = next;
         if (random.below(2) === 0) continue;
         const snapshot = crashing.snapshot();
-        // The snapshot holds the state at the call, whatever is applied before it is read.
+        // The snapshot holds the state as of the call, whatever is applied before it is read.
         const doomed = Math.min(log.length, at + random.below(10));
         apply(crashing, log, at, doomed);
         const restored = replica(3 + at);
@@ -123,7 +124,7 @@ describe('replicas that crash at any point', () => {
 });
 
 describe('replicas that are sent a snapshot', () => {
-  it('14571: refuse and carry out the same as the others, once access control is on', async () => {
+  it('14571: refuse and apply the same commands as the other replicas once access control is on', async () => {
     const checked = command({ then: [put('b', '1')] });
     stampChecked(checked);
     const before = [
@@ -142,7 +143,7 @@ describe('replicas that are sent a snapshot', () => {
     expect(late.hash()).toBe(steady.hash());
   });
 
-  it('20271: correctly finish writing their own snapshot that was in progress', async () => {
+  it('20271: correctly finish a snapshot of their own that they were writing at the time', async () => {
     const log = someLog(1);
     const [ahead, behind, copy] = [replica(1), new KvStateMachine([2, 2], { chunkBytes: 64 }), replica(3)];
     apply(ahead, log, 0, 120);
@@ -177,7 +178,7 @@ function setUp() {
   return { clock, machine, service, run };
 }
 
-/** Continues as a client does: from the revision after the last answer. */
+/** A watcher that resumes as a client does, from the revision after its last answer. */
 class Watcher {
   readonly events: string[] = [];
   readonly marks: number[] = [];
@@ -218,7 +219,7 @@ function describeChange({ item }: KeyChange): string {
 }
 
 describe('watches', () => {
-  it('15220: get no progress notification before the events up to its revision', () => {
+  it('15220: get a progress notification only after all events up to its revision', () => {
     const { clock, service, run } = setUp();
     const watcher = new Watcher(service, 1);
     for (let round = 1; round <= 50; round++) {
@@ -231,7 +232,7 @@ describe('watches', () => {
     expect(watcher.marks).toEqual([...watcher.marks].sort((a, b) => a - b));
   });
 
-  it('15271, 20221: wait for a member that is behind, and receive no earlier events', () => {
+  it('15271, 20221: wait if the member has not reached their start revision, and receive no earlier events', () => {
     const { service, run } = setUp();
     for (const _ of [1, 2, 3]) run(put('a', 'x'));
     const watcher = new Watcher(service, 6);

@@ -7,7 +7,7 @@ import { HandoverGate } from './handover-gate.ts';
 const [OLD, NEW] = [nodeId('n1'), nodeId('n2')];
 
 describe('a closed handover gate', () => {
-  it('waits for the requests in flight, and holds later ones until another node leads', async () => {
+  it('waits for the requests in flight, and holds back later requests until another node is the leader', async () => {
     const gate = new HandoverGate(new VirtualClock());
     const steps: string[] = [];
     gate.enter(() => undefined);

@@ -1,11 +1,12 @@
 import type { Cancel, Clock, NodeId } from '@seaworthy/core';
 
-/** Longer than a transfer of leadership may take. */
+/** The gate reopens by itself after this time, which is longer than a transfer of leadership may take. */
 const MAX_CLOSED_MS = 2000;
 
 /**
- * Holds back requests while the leader hands over. Raft refuses a write during a transfer, and loses track of one
- * that was forwarded just before it. Only a client with a session could retry that; etcd's clients never retry a write.
+ * Holds back requests while the leader hands over its leadership. Raft refuses a write during a transfer, and loses
+ * track of a write that was forwarded just before the transfer. Only a client with a session could safely retry such a
+ * write, and etcd's clients never retry a write.
  */
 export class HandoverGate {
   readonly #clock: Clock;
@@ -27,7 +28,10 @@ export class HandoverGate {
     return new Promise((resolve) => this.#whenOpen.push(resolve));
   }
 
-  /** Runs `request` once the gate is open, in the order of the calls. It is in flight until {@link leave} is called. */
+  /**
+   * Runs `request` once the gate is open. Requests run in the order of the calls. A request counts as in flight until
+   * {@link leave} is called.
+   */
   enter(request: () => void): void {
     if (this.isClosed) return void this.#whenOpen.push(() => this.enter(request));
     this.#inFlight++;

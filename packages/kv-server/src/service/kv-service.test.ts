@@ -59,7 +59,7 @@ function setUp(options: Partial<KvServiceOptions> & { settings?: Settings } = {}
 }
 
 describe('KvService', () => {
-  it('writes through the log and reads after confirmation', () => {
+  it('writes through the log, and answers a read once it has been confirmed', () => {
     const { run, node } = setUp();
     expect(run(put('a', '1'))).toMatchObject({ ok: true, answer: { succeeded: true, revision: 1 } });
     expect(run(get('a'))).toMatchObject({
@@ -71,7 +71,9 @@ describe('KvService', () => {
   });
 
   describe('writes that cannot be completed in time', () => {
-    /** `count` writes of a connection that has many in flight; what they were refused with. */
+    /**
+     * Sends `count` writes from a connection that has many requests in flight, and returns the codes of the refusals.
+     */
     const flood = ({ service }: ReturnType<typeof setUp>, count: number): string[] => {
       const refused: string[] = [];
       for (let left = count; left > 0; left--)
@@ -98,7 +100,7 @@ describe('KvService', () => {
       const refused = flood(all, 10_000);
       expect(refused.length).toBeGreaterThan(1_500);
       expect(new Set(refused)).toEqual(new Set(['busy']));
-      // A light client is not shut out.
+      // A light client, which has few requests in flight, is not refused.
       expect(all.start(put('b', '1'))).toEqual([]);
       all.clock.advance(10);
       all.node.release();
@@ -107,7 +109,7 @@ describe('KvService', () => {
       all.node.release();
     });
 
-    it('let a write of another client pass, and keep their own order', () => {
+    it('are overtaken by a write of another client, but not by later requests of their own client', () => {
       const all = setUp();
       all.node.held = true;
       flood(all, 5_000);
@@ -146,7 +148,7 @@ describe('KvService', () => {
     const large = (key: string): Uint8Array =>
       encodeCommand({ op: 'put', key: text(key), value: new Uint8Array(1_000_000) });
 
-    it('are queued, and small ones of other clients overtake them', () => {
+    it('are queued, and small writes of other clients overtake them', () => {
       const { start, node, clock } = setUp();
       node.held = true;
       const replies = [large('a'), large('b'), large('c'), put('d', '1')].map((request) => start(request));
@@ -230,7 +232,7 @@ describe('KvService', () => {
       expect(service.refusals.get('not_leader')).toBe(2);
     });
 
-    it('open a session in a separate entry, between the earlier and the later requests', () => {
+    it('are split into separate entries around a request that opens a session', () => {
       const { hand, clock, node, replies } = from([
         encodeCommand(put('a', '1')),
         encodeCommand({ op: 'open-session' }),
@@ -243,7 +245,7 @@ describe('KvService', () => {
       expect(replies.map((reply) => reply?.ok === true && reply.answer.revision)).toEqual([1, 1, 2, 3]);
     });
 
-    it('do not wait for a malformed request, and use several entries if there are many', () => {
+    it('are split into several entries if there are too many, and a malformed request among them is refused at once', () => {
       const { hand, clock, node, replies } = from([
         Uint8Array.of(17),
         ...Array.from({ length: 1_500 }, (_, at) => encodeCommand(put(`${at}`, '1'))),
@@ -265,7 +267,7 @@ describe('KvService', () => {
     expect(run(get('a'))).toMatchObject({ ok: false, refusal: { code: 'not_leader' } });
   });
 
-  it('names the leader and its client URL', () => {
+  it('names the leader and its client URL in a "not_leader" refusal', () => {
     const { run, node } = setUp();
     node.error = notLeader('n2');
     expect(run(put('a', '1'))).toMatchObject({
@@ -281,7 +283,7 @@ describe('KvService', () => {
     ['stopped', 'shutting_down'],
     ['invalid_argument', 'internal'],
     ['corrupt_state', 'internal'],
-  ])('reports %s as %s', (code, expected) => {
+  ])('reports the Raft error %s as %s', (code, expected) => {
     const { run, node } = setUp();
     node.error = new RaftError(code, 'why');
     expect(run(put('a', '1'))).toMatchObject({ refusal: { code: expected } });
@@ -311,7 +313,7 @@ describe('KvService', () => {
     expect(start({ op: 'watch', body })).toEqual([]);
   });
 
-  it('refuses what is malformed or beyond the limits before it reaches the log', () => {
+  it('refuses a request that is malformed or exceeds the limits before it reaches the log', () => {
     const { run, node, service } = setUp({ limits: { ...DEFAULT_LIMITS, keyBytes: 3, valueBytes: 3 } });
     const unknown = encodeCommand(put('a', '1'));
     unknown[0] = 99;
@@ -319,7 +321,7 @@ describe('KvService', () => {
     expect(run(Uint8Array.of(1))).toMatchObject({ refusal: { code: 'invalid_request' } });
     expect(run(put('abcd', '1'))).toMatchObject({ refusal: { code: 'key_too_long' } });
     expect(run(put('a', '1234'))).toMatchObject({ refusal: { code: 'value_too_large' } });
-    // What only servers may propose.
+    // This is a command that only servers may propose.
     expect(run(Buffer.from([0xf0, 0x7b, 0x7d]))).toMatchObject({ ok: false });
     expect(node.proposals).toBe(0);
     expect(service.refusals.get('value_too_large')).toBe(1);
@@ -397,7 +399,7 @@ describe('a follower', () => {
     expect(all.run(get('a')), 'which needs no leader of its own').toMatchObject({ ok: true });
   });
 
-  it('forwards a write on request, and puts no time of its own into the log', () => {
+  it('forwards a write if asked to, and does not stamp it with a log time of its own', () => {
     const all = setUp();
     all.clock.advance(500);
     all.run(put('a', '1'));
@@ -412,7 +414,7 @@ describe('a follower', () => {
     expect([all.node.proposals, all.machine.logTime]).toEqual([1, 500]);
   });
 
-  it('removes its log time from a write that it forwards after being deposed', () => {
+  it('removes the log time from a write that it stamped as the leader and forwards after being deposed', () => {
     const all = setUp();
     all.clock.advance(500);
     all.run(put('a', '1'));
@@ -426,7 +428,7 @@ describe('a follower', () => {
     expect([all.machine.revision, all.machine.logTime]).toEqual([3, 500]);
   });
 
-  it('gives a write the time at which it goes into the log, however long it has waited', () => {
+  it('stamps a write with the time at which it enters the log, however long the write has waited', () => {
     const all = setUp();
     all.node.held = true;
     all.service.execute(encodeCommand(put('a', '1')), () => undefined, { caller: 'trusted' });
@@ -441,7 +443,7 @@ describe('a follower', () => {
     expect(all.run(put('a', '1'))).toMatchObject({ ok: true });
   });
 
-  it('proposes no settings, even if it was about to as leader', () => {
+  it('proposes no settings, even if it was preparing to propose them when it lost its leadership', () => {
     const all = setUp();
     const { node, clock, machine } = all;
     const own = { ...INITIAL_SETTINGS, valueBytes: 77 };
@@ -469,7 +471,7 @@ describe('log time', () => {
     expect(machine.logTime).toBe(1500);
   });
 
-  it('does not count the time in which this node did not lead', () => {
+  it('does not count the time during which this node was not the leader', () => {
     const { clock, machine, node, run } = setUp();
     clock.advance(1000);
     run(put('a', '1'));
@@ -480,7 +482,7 @@ describe('log time', () => {
     expect(machine.logTime).toBe(1010);
   });
 
-  it('continues from a newer time in the log that is applied later', () => {
+  it('jumps forward if an entry with a newer timestamp is applied later', () => {
     const { clock, machine, node, run } = setUp();
     const newer = encodeCommand(put('z', '9'));
     stampTime(newer, 99_000);
@@ -493,7 +495,7 @@ describe('log time', () => {
     expect(machine.logTime).toBe(99_005);
   });
 
-  it('advances while a session exists, even if no write of this node carries it', () => {
+  it('advances while a session exists, even if the leader receives no writes to stamp with the time', () => {
     const { clock, machine, node, run } = setUp();
     run({ op: 'open-session' });
     const { proposals } = node;
@@ -511,7 +513,7 @@ describe('log time', () => {
     expect(node.proposals, 'without a session').toBe(after);
   });
 
-  it('advances while an expired lease exists, even if the leader was busy at first', () => {
+  it("advances to expire a lease, even if the leader's first attempts to write the time are refused as busy", () => {
     const { clock, machine, node, run } = setUp();
     const grant: Action = { do: 'grant', lease: 7, ttlMs: 1_000 };
     run({ op: 'txn', body: encodeTransaction({ if: [], then: [grant], else: [] }) });
@@ -527,7 +529,7 @@ describe('log time', () => {
     expect(node.proposals).toBe(proposals);
   });
 
-  it('is no longer advanced by a node that follows or stops', () => {
+  it('is no longer advanced by a node that becomes a follower or stops', () => {
     const { clock, node, run, service } = setUp();
     run({ op: 'open-session' });
     const { proposals } = node;
@@ -539,7 +541,7 @@ describe('log time', () => {
     expect(node.proposals).toBe(proposals);
   });
 
-  it('overwrites what a client claims', () => {
+  it('replaces any timestamp that a client has put into its command', () => {
     const { machine, run } = setUp();
     const claimed = encodeCommand(put('a', '1'));
     new DataView(claimed.buffer).setFloat64(8, 1e12, true);
@@ -554,14 +556,14 @@ describe('settings', () => {
   it('are proposed by the leader, once', () => {
     const { clock, machine, node, agreed } = setUp({ settings: own });
     expect(machine.settings).toEqual(own);
-    // The settings, and the feature level.
+    // There are two proposals, for the settings and for the feature level.
     expect(agreed).toBe(2);
     node.emit({ type: 'role', role: 'leader', term: term(2), leader: node.id });
     clock.runDeferred();
     expect(node.proposals).toBe(0);
   });
 
-  it('are proposed again later when too much is waiting', () => {
+  it('are proposed again later if the Raft node refuses them as busy', () => {
     const clock = new VirtualClock();
     const machine = new KvStateMachine();
     const node = new FakeNode(machine, clock);

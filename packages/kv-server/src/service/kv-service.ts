@@ -51,21 +51,27 @@ import { whyUnwatchable } from './watch/why-unwatchable.ts';
 export const DEFAULT_MAX_IN_FLIGHT = 131_072;
 
 /**
- * Executes encoded commands. Every API calls it, so that all requests are parsed, limited and authorised
- * alike.
+ * Executes encoded commands. Every API calls this service, so that all requests are parsed, limited and authorised in
+ * the same way.
  */
 export class KvService extends DeprecatedMethods {
   readonly limits: Limits;
-  /** The memory budget from which the APIs reserve for their requests. */
+  /** The memory budget from which the APIs reserve memory for their requests. */
   readonly memory: RequestMemory;
   /** Schedules the bulk work of the APIs. */
   readonly bulkThrottle: BulkThrottle;
-  /** The APIs check every request against it; null if no rate limit is set. */
+  /** The rate limiter against which the APIs check every request, or null if no rate limit is set. */
   readonly rates: RateLimiter | null;
-  /** @internal Writes and linearizable reads pass through it. */
+  /**
+   * @internal The gate through which writes and linearizable reads pass. It holds them back during a handover of
+   * leadership.
+   */
   readonly handoverGate: HandoverGate;
   readonly writesDone: Readonly<WritesDone> = { count: 0, waitedMs: 0 };
-  /** @internal The monotonic time at which this server had recovered its data, and whether it has known a leader since. */
+  /**
+   * @internal The monotonic time at which this server finished recovering its data, and whether it has known a leader
+   * since.
+   */
   readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
   readonly #leaderTasks: LeaderTasks;
@@ -117,7 +123,8 @@ export class KvService extends DeprecatedMethods {
       },
     });
     [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
-    // A leader applies what it commits, and steps down where it cannot reach a majority.
+    // A leader always counts as caught up. It applies the entries that it commits, and it steps down if it cannot reach
+    // a majority.
     this.watchService = new WatchService(options, this.#guard, this.#counters, this.memoryGuard, (done) =>
       this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok)),
     );
@@ -128,8 +135,8 @@ export class KvService extends DeprecatedMethods {
       memoryGuard: this.memoryGuard,
       gate: this.handoverGate,
       done: this.writesDone,
-      // Only the leader stamps log time. A forwarded write carries none; the leader's ticker advances it
-      // instead.
+      // Only the leader stamps the log time. A forwarded write carries no time, and the leader's ticker advances the
+      // log time instead.
       logTime: () => (this.#leads ? this.#leaderTasks.stamp() : 0),
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
@@ -141,7 +148,7 @@ export class KvService extends DeprecatedMethods {
     );
   }
 
-  /** Requests that wait for their answers. */
+  /** The number of requests that are waiting for their answers. */
   get inFlight(): number {
     return this.#batcher.inFlight;
   }
@@ -156,7 +163,7 @@ export class KvService extends DeprecatedMethods {
     this.#batcher.proposals.failed++;
   }
 
-  /** Watches that are open. */
+  /** The number of open watches. */
   get watching(): number {
     return this.watchService.watches.waiting;
   }
@@ -195,12 +202,12 @@ export class KvService extends DeprecatedMethods {
     return this.#leads;
   }
 
-  /** The node that leads, as far as is known here. */
+  /** The leader, as far as this node knows. */
   get leader(): NodeId | null {
     return this.#leader;
   }
 
-  /** Where clients reach the leader, as far as is known here. */
+  /** The URL at which clients reach the leader, as far as this node knows. */
   get leaderUrl(): string | null {
     return this.#leader === null ? null : this.#options.findUrl(this.#leader);
   }
@@ -224,8 +231,8 @@ export class KvService extends DeprecatedMethods {
   }
 
   /**
-   * Carries out one encoded command and calls `respond` once, possibly before returning. The bytes belong to the service from here
-   * on. Throws a `TypeError` if the context names no caller.
+   * Carries out one encoded command and calls `respond` once, possibly before returning. The service takes ownership of
+   * the bytes in `encoded`. Throws a `TypeError` if the context names no caller.
    */
   execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
     const caller = requireCaller(context);
@@ -371,8 +378,8 @@ export class KvService extends DeprecatedMethods {
   }
 
   /**
-   * Read barrier: calls `run` once every acknowledged write is applied here, since one may have changed a
-   * permission. A leader needs it too, as it may have been deposed.
+   * A read barrier. Calls `run` once every acknowledged write has been applied on this node, because such a write may
+   * have changed a permission. A leader needs the barrier too, since it may have been deposed.
    */
   #whenUpToDate(respond: ReplyCallback, run: () => void): void {
     const why = this.#whyClosed();
@@ -384,7 +391,8 @@ export class KvService extends DeprecatedMethods {
   }
 
   /**
-   * Why a write with a value of about `bytes` would be refused now, so that an API need not read the value.
+   * Why a write with a value of about `bytes` would be refused now, or null. This lets an API refuse the write without
+   * reading its value.
    */
   refuseUnread(keyBytes: number, bytes: number, forwardWrites: boolean): ErrorReply | null {
     const why =
@@ -403,12 +411,18 @@ export class KvService extends DeprecatedMethods {
     return this.#counters.refused(refusal);
   }
 
-  /** Batches the requests that `hand` passes to {@link execute}: their writes share log entries, in order. */
+  /**
+   * Batches the requests that the callback `hand` passes to {@link execute}. Their writes share log entries, and keep
+   * their order.
+   */
   together(hand: () => void): void {
     this.#batcher.together(hand, 'ordered');
   }
 
-  /** @internal {@link together} for requests that need no order, so that none waits for a slow one among them. */
+  /**
+   * @internal Like {@link together}, but for requests that need not keep their order, so that a slow request does not
+   * delay the others.
+   */
   togetherUnordered(hand: () => void): void {
     this.#batcher.together(hand, 'unordered');
   }
@@ -482,7 +496,7 @@ export class KvService extends DeprecatedMethods {
     this.watchService.watches.follow(leader !== null);
     this.#leaderTasks.stop();
     if (this.#leads) this.#leaderTasks.start(node);
-    // Last, because the writes that were held back need the new leader's log time.
+    // This must come last, because the writes that were held back need the new leader's log time.
     this.handoverGate.onLeader(leader);
   }
 

@@ -16,16 +16,19 @@ export interface Read {
   readonly key: Uint8Array;
   readonly isQuery: boolean;
   readonly respond: ReplyCallback;
-  /** Backpressure: delays the read until the client can take its answer. Undefined: it is answered at once. */
+  /**
+   * Backpressure: delays the read until the client can accept the answer. If it is undefined, the read is answered at
+   * once.
+   */
   readonly whenWritable: WhenWritable | undefined;
   readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
   readonly gate: OutputGate | undefined;
   /** About how many bytes a query would return now. */
   readonly estimate?: () => number;
-  /** The size for which the answer was admitted, after it had to wait. */
+  /** If the answer had to wait for memory, the size for which it was then admitted. */
   readonly admittedBytes?: number;
-  /** Gives up the room that was kept for it. */
+  /** Releases the memory that was reserved for the answer. */
   readonly release?: () => void;
   /** The whole command. */
   readonly encoded: Uint8Array;
@@ -33,7 +36,9 @@ export interface Read {
 
 type Source = Pick<KvServiceOptions, 'stateMachine' | 'onInternal'>;
 
-/** Answers reads from the current state, when their callers are authorised and their connections may send. */
+/**
+ * Answers reads from the current state, once the caller is authorised and its connection is ready to send the answer.
+ */
 export class Reads {
   readonly #source: Source;
   readonly #guard: AccessGuard;
@@ -52,7 +57,10 @@ export class Reads {
     else this.#answerWhenAllowed(read);
   }
 
-  /** A method of its own, because V8 allocates the scope of its closures at every call. */
+  /**
+   * This is a separate method because V8 allocates a scope for the closures in a method at every call, even if they are
+   * not used.
+   */
   #answerWhenAllowed(read: Read): void {
     const { stateMachine: machine } = this.#source;
     const { respond, whenWritable, isCancelled, caller, encoded } = read;
@@ -70,7 +78,8 @@ export class Reads {
         if (gate !== undefined) gate.delayedReads--;
         if (!isWanted || isCancelled?.() === true) respond({ ok: false, refusal: CLIENT_GONE });
         else if (machine.lastIndex === judgedAt) answer(null);
-        // The client controls how long its query waits, and may have lost the permission meanwhile.
+        // Authorise the query again. The client controls how long its query waits, and may have lost the permission
+        // meanwhile.
         else this.#guard.judge(caller, encoded, answer);
       });
       if (output !== undefined && output.delayedReads > 0) output.budget.startChecks();
@@ -82,7 +91,7 @@ export class Reads {
     const output = caller === 'trusted' ? undefined : caller.output;
     const gate = read.gate ?? output;
     let admitted = read.admittedBytes ?? 0;
-    // The estimate saves running a query whose answer would have to wait. It may be too low.
+    // Use an estimate to avoid running a query whose answer would have to wait anyway. The estimate may be too low.
     if (admitted === 0 && read.estimate !== undefined && output?.isContended === true) {
       admitted = read.estimate();
       if (admitted > 0 && gate?.admits(admitted) === false) return this.#answerLater(read, output, admitted);
@@ -96,13 +105,16 @@ export class Reads {
     else this.#refuse(read, NO_MEMORY_FOR_ANSWER);
   }
 
-  /** The read is repeated, so it takes no memory meanwhile. A later state is as valid an answer. */
+  /**
+   * Drops the answer, and repeats the read once there is memory for it. The read therefore takes no memory while it
+   * waits, and an answer from a later state is equally valid.
+   */
   #answerLater(read: Read, output: OutputAccount, bytes: number): void {
     const { gate = output, respond } = read;
     read.release?.();
     gate.wait(bytes, (isWanted) => {
       if (!isWanted || !gate.admits(bytes)) return respond({ ok: false, refusal: CLIENT_GONE });
-      // A range waits for its turn to scan first.
+      // Reserve the memory now, because a read of a range may still have to wait for its turn to scan.
       const release = output.promise(bytes);
       const releaseAndRespond: ReplyCallback = (reply) => {
         release();
@@ -112,7 +124,10 @@ export class Reads {
     });
   }
 
-  /** A read changes nothing, so the node can continue after a read fails. */
+  /**
+   * Runs a read, and turns an exception into a refusal. A read changes nothing, so the node can continue after a read
+   * fails.
+   */
   #replyTo({ key, isQuery }: Read): Reply {
     const { stateMachine, onInternal } = this.#source;
     try {

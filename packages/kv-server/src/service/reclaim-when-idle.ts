@@ -6,12 +6,12 @@ import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { KvNode } from './kv-node.ts';
 
 const CHECK_MS = 1_000;
-/** One step does as much as a revision with this many changes would, which takes a millisecond or two. */
+/** One step reclaims as much memory as a revision with this many changes would. That takes one or two milliseconds. */
 const STEP_CHANGES = 256;
 
 /**
- * Frees the memory of compacted history in the background. Each write frees some of that memory, but a quiet store
- * has few writes.
+ * Frees the memory of compacted history in the background. Each write frees some of that memory, but a quiet store has
+ * too few writes to free all of it.
  */
 export function reclaimWhenIdle(
   clock: Clock,

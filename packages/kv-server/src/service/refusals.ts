@@ -11,7 +11,7 @@ export function refusal(code: ErrorCode, message: string): ErrorReply {
 /** Clients get no details of a server fault: the error's text may quote data that they may not read. */
 export const INTERNAL: ErrorReply = refusal('internal', 'internal server error; see the log of the server');
 
-/** The refusal of load shedding; a retry succeeds once the queue has drained. */
+/** The refusal that load shedding gives. A retry succeeds once the queue has drained. */
 export const TOO_MANY_WRITES: ErrorReply = refusal('busy', 'too many writes are waiting');
 
 /** The refusal that ends a query for which nobody is waiting any more. */
@@ -26,7 +26,9 @@ export const AWAITS_ROOT: ErrorReply = refusal(
   'the user root has not been created yet; that requires a leader, and all members must run this release',
 );
 
-/** The refusal of a server whose data and access rules may be older than before its start. */
+/**
+ * The refusal from a server whose data and access rules may be older than they were before the server was last started.
+ */
 export const NOT_CURRENT: ErrorReply = refusal(
   'not_leader',
   'this server has not caught up since its start; ask another one. If a majority is lost for good, see: seaworthy-server recover --help',
@@ -47,7 +49,7 @@ export function tooFast(retryAfterMs: number): LateRefusal {
   return { ...refusal('busy', message), retryAfterMs };
 }
 
-/** Sends a client to the leader, where one is known. */
+/** The refusal that redirects a client to the leader, if a leader is known. */
 export function notLeading(leader: NodeId | null, findUrl: FindUrl): ErrorReply {
   const hint = leader === null ? 'no leader is known' : `the leader is ${leader}`;
   const leaderUrl = leader === null ? null : findUrl(leader);
@@ -79,8 +81,8 @@ export function refusalOf(error: RaftError, findUrl: FindUrl): ErrorReply {
 }
 
 /**
- * Redacts a value's length from `value_too_large`: a user who may append to a key may not be allowed to read
- * it.
+ * Removes a value's length from `value_too_large` refusals, because a user who may append to a key is not necessarily
+ * allowed to read it.
  */
 export function withoutLength(respond: (reply: Reply) => void): (reply: Reply) => void {
   return (reply) => {

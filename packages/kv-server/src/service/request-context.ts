@@ -5,33 +5,37 @@ import type { Caller } from './auth/caller.ts';
 import type { WatchCursor } from './watch/history-holds.ts';
 
 /**
- * Who sends a request, and how its connection wants it handled. The service keeps the object while the request is open, so it must
- * not change; one can serve all requests of a connection.
+ * Describes who sends a request, and how its connection wants the request to be handled. The service keeps the object
+ * while the request is open, so the object must not change. A single context can be used for all requests of a
+ * connection.
  */
 export interface RequestContext {
-  /**
-   * The client that access control judges, or `'trusted'` for the embedding program itself, which may do
-   * everything.
-   */
+  /** The client whose rights are checked, or `'trusted'` for the embedding program itself, which may do everything. */
   readonly caller: Caller | 'trusted';
   /** Whether a follower forwards a write to the leader, once, instead of refusing it. Default false. */
   readonly forwardWrites?: boolean;
   /**
-   * Whether the client has few requests in flight, so that its writes do not wait behind bulk writes. Default
+   * Whether the client has few requests in flight. The writes of such a client do not wait behind bulk writes. Default
    * true.
    */
   readonly isLightClient?: boolean;
-  /** @internal Whether pipelined writes keep their order, so that one cannot wait while the next goes ahead. Default false. */
+  /**
+   * @internal Whether pipelined writes must keep their order, so that a write cannot be overtaken while it waits.
+   * Default false.
+   */
   readonly isOrdered?: boolean;
   /** @internal Whether a transaction may be as wide and deep as the etcd API allows. Default false. */
   readonly isWide?: boolean;
-  /** @internal The bytes that one revision may have in a watch now, if that is more than native clients take. */
+  /**
+   * @internal The current size limit for the changes of one revision in a watch, if it is higher than the limit of
+   * native clients.
+   */
   readonly maxRevisionBytes?: () => number;
-  /** @internal The place of a watch that the service may have accepted before this request. */
+  /** @internal The position of a watch that the service may already have accepted before this request. */
   readonly cursor?: WatchCursor | undefined;
   /** Backpressure: delays a query or a watch until the client can take its answer. Default: never delays. */
   readonly whenWritable?: WhenWritable | undefined;
-  /** @internal Admits the answer. Default: the account of the caller's connection. */
+  /** @internal Decides when the answer may be sent. Default: the output account of the caller's connection. */
   readonly gate?: OutputGate | undefined;
   /** @internal Whether a `get` waits for `whenWritable` as a query does. Default false. */
   readonly delaysGets?: boolean;
@@ -43,9 +47,9 @@ export interface RequestContext {
   readonly retried?: RetriedRequest;
 }
 
-/** @internal What the attempts of one request share. */
+/** @internal The state that is shared by all attempts of one request. */
 export interface RetriedRequest {
-  /** Set once the interceptors have allowed the request. The API passes it the reply that ends the last attempt. */
+  /** Set once the interceptors have allowed the request. The API calls it with the reply to the last attempt. */
   report: ReplyCallback | undefined;
 }
 
@@ -53,8 +57,8 @@ export interface RetriedRequest {
 export const TRUSTED: RequestContext = { caller: 'trusted' };
 
 /**
- * The caller of a context. Throws a `TypeError` if there is none: an omission in plain JavaScript must not
- * grant every right.
+ * The caller of a context. Throws a `TypeError` if there is none, because forgetting the caller in plain JavaScript
+ * must not grant every right.
  */
 export function requireCaller(context: RequestContext | undefined): Caller | 'trusted' {
   const caller = context?.caller;

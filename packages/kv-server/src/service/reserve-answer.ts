@@ -6,8 +6,9 @@ import { CLIENT_GONE, NO_MEMORY_FOR_ANSWER } from './refusals.ts';
 import type { RequestContext } from './request-context.ts';
 
 /**
- * Counts the expected answer of a write as unsent from before it is proposed, since it cannot be delayed after the commit.
- * Calls `go` with a refusal, or with null and the callback to use in place of `respond`.
+ * Reserves memory for the expected answer to a write before the write is proposed, by counting the answer as unsent
+ * output. The answer cannot be delayed once the write is committed. Calls `go` with a refusal, or with null and the
+ * callback to use in place of `respond`.
  */
 export function reserveAnswer(
   context: RequestContext,

@@ -16,7 +16,7 @@ export interface KvServiceOptions {
   readonly stateMachine: KvStateMachine;
   readonly clock: Clock;
   readonly limits: Limits;
-  /** What this node proposes for all replicas whenever it leads. */
+  /** The settings that this node proposes for all replicas whenever it is the leader. */
   readonly settings: Settings;
   /** Fills in the limits that depend on the current members. Default: `settings` apply unchanged. */
   readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
@@ -24,37 +24,46 @@ export interface KvServiceOptions {
   /** By default everything is allowed. */
   readonly authorise?: Authorise;
   /**
-   * Whether clients can present a certificate. If not, root must keep a password or a token. Default: they
-   * can.
+   * Whether clients can authenticate with a certificate. If they cannot, root must keep a password or a token. Default
+   * true.
    */
   readonly takesCertificates?: () => boolean;
   /** The audit log. Default: none. */
   readonly audit?: AuditOptions | undefined;
   /**
-   * Receives the error when a read or a watch fails unexpectedly; its client gets `internal`. Default:
-   * ignored.
+   * Receives the error when a read or a watch fails unexpectedly. The client gets the code `internal`. By default, the
+   * error is ignored.
    */
   readonly onInternal?: (error: unknown) => void;
   /** Records spans for requests. Default: no tracing. */
   readonly tracer?: Tracer | undefined;
-  /** Requests of all connections that may wait for their answers. Default 131,072. */
+  /** The maximum number of requests, across all connections, that may be waiting for their answers. Default 131,072. */
   readonly maxInFlight?: number;
-  /** Memory for those requests, including the ones still arriving, in bytes. Default 64 MiB. */
+  /** The memory limit for waiting requests, including requests that are still arriving, in bytes. Default 64 MiB. */
   readonly maxRequestMemoryBytes?: number;
-  /** @internal The sampler of the node's memory. Default: there is always enough. */
+  /** @internal The sampler of the node's memory. By default, the service assumes that there is always enough memory. */
   readonly headroom?: Headroom;
-  /** @internal Whether the state may be older than one that this node has served, or than its joining. Default: it is not. */
+  /**
+   * @internal Whether the state may be older than a state that this node has already served, or older than the point at
+   * which the node joined. Default false.
+   */
   readonly isReplaying?: () => boolean;
   /**
-   * Bulk work is throttled while it delays light clients by more than this many milliseconds; 0: never.
-   * Default 5.
+   * Bulk work is throttled while it delays light clients, which have few requests in flight, by more than this many
+   * milliseconds. 0 turns throttling off. Default 5.
    */
   readonly maxQueueDelayMs?: number | undefined;
   /** Rate limits for callers. Default: none. */
   readonly rates?: RateLimits | undefined;
-  /** The feature level that all members know. Default: the newest, as if there were no others. */
+  /**
+   * The highest feature level that all members support. The default is the newest level, as if there were no other
+   * members.
+   */
   readonly memberLevel?: () => number;
-  /** Whether a follower forwards all writes to the leader. Default: only those whose context requests it. */
+  /**
+   * Whether a follower forwards all writes to the leader. By default, it forwards only the writes whose context asks
+   * for it.
+   */
   readonly forwardWrites?: boolean;
   /** @deprecated Use {@link KvServiceOptions.forwardWrites}. */
   readonly passOn?: boolean;

@@ -25,8 +25,8 @@ const countAll = encodeTransaction({
 });
 
 /**
- * A leader and a follower with many keys. The clock then advances at every reading, so that work is split
- * across ticks.
+ * Creates a leader and a follower with many keys. After that, the clock advances each time it is read, so that work is
+ * split across ticks.
  */
 function setUp() {
   const clock = new VirtualClock();
@@ -63,7 +63,7 @@ function setUp() {
 
 describe('SortedIndexBuilder', () => {
   it.each(['a range was read here before', 'no range was read before'])(
-    'has all replicas put their keys in order before a transaction needs it, where %s',
+    'makes all replicas build their sorted index before a transaction needs it, if %s',
     (which) => {
       const { clock, leader, follower, ask } = setUp();
       if (which.startsWith('a range')) {
@@ -76,7 +76,7 @@ describe('SortedIndexBuilder', () => {
       let asked = 0;
       Object.defineProperty(follower.store.keys, 'order', {
         get: () => {
-          // Where the work is done already, an entry of the log takes no time.
+          // The index must already be built, so that applying the log entry takes no time.
           expect(follower.store.keys.isInOrder).toBe(true);
           asked++;
           return order?.get?.call(follower.store.keys) as unknown;
@@ -89,7 +89,7 @@ describe('SortedIndexBuilder', () => {
     },
   );
 
-  it('finds the keys in order after a restart, once the log has asked for it', async () => {
+  it('has the sorted index ready after a restart, once a log entry has asked for the index', async () => {
     const { clock, leader, ask } = setUp();
     const restored = new KvStateMachine();
     await restored.restore(leader.snapshot());
@@ -102,7 +102,7 @@ describe('SortedIndexBuilder', () => {
     expect(restored.hash()).toBe(leader.hash());
   });
 
-  it('lets a transaction through without a leader, so that it is refused', () => {
+  it('does not hold back a transaction when there is no leader, so that the transaction is refused at once', () => {
     const { clock, node, ask } = setUp();
     node.role = 'follower';
     node.emit({ type: 'role', role: 'follower', leader: null, term: node.status().term });
@@ -135,7 +135,7 @@ describe('work on many keys', () => {
     expect(answered.indexOf('polite')).toBeLessThan(6);
   });
 
-  it('is spread over ticks where watches catch up', () => {
+  it('is spread over ticks when watches catch up', () => {
     const { clock, service } = setUp();
     const replies: Reply[] = [];
     for (let at = 0; at < 30; at++) {
@@ -150,7 +150,7 @@ describe('work on many keys', () => {
     expect(replies.filter((reply) => reply.ok && reply.answer.succeeded)).toHaveLength(30);
   });
 
-  it('enters the log gradually, is refused early, and lets other writes pass', () => {
+  it('enters the log gradually, is refused at once if too much is queued, and does not block other writes', () => {
     const { clock, node, service, ask } = setUp();
     ask('txn');
     clock.runDeferred();
@@ -169,7 +169,7 @@ describe('work on many keys', () => {
     expect(replies.flat().filter(({ ok }) => ok)).toHaveLength(500 - refused);
   });
 
-  it('does not throttle itself', () => {
+  it('is not throttled because of the delay that it causes to its own client', () => {
     const { clock, service } = setUp();
     let now = clock.monotonicNow();
     clock.monotonicNow = () => now;

@@ -9,15 +9,15 @@ const FEW = 1_000;
 const TICK_MS = 2;
 
 /**
- * Builds a large store's sorted index incrementally before the first range request, without blocking the
- * event loop. A transaction waits until a log entry has told all replicas to build theirs; otherwise they
- * would all stall when they apply it.
+ * Builds a large store's sorted index incrementally before the first range request, without blocking the event loop. A
+ * transaction waits until a log entry has told all replicas to build their own indexes. Otherwise, all replicas would
+ * stall when they apply the transaction.
  */
 export class SortedIndexBuilder {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
   readonly #replicate: (done: () => void) => void;
-  /** Transactions that wait for that log entry. */
+  /** The transactions that are waiting for the log entry that tells all replicas to build their indexes. */
   #awaitingReplication: (() => void)[] = [];
   #waiting: (() => void)[] = [];
   #isWorking = false;
@@ -47,8 +47,8 @@ export class SortedIndexBuilder {
     this.#awaitingReplication.push(run);
     if (this.#awaitingReplication.length > 1) return;
     this.#replicate(() => {
-      // If the entry was refused, the waiting transactions will be refused too, or the replicas sort on
-      // demand.
+      // Continue even if the entry was refused. The waiting transactions will then either be refused too, or make the
+      // replicas sort their keys on demand.
       for (const each of this.#awaitingReplication.splice(0)) this.whenReady(each);
     });
   }
@@ -61,7 +61,7 @@ export class SortedIndexBuilder {
 
   #continue(): void {
     const began = this.#clock.monotonicNow();
-    // A snapshot may replace the whole store meanwhile.
+    // Look up the store at each step, because a snapshot may replace it between two steps.
     while (!this.#machine.store.keys.prepareOrder()) {
       if (this.#clock.monotonicNow() - began < TICK_MS) continue;
       this.#clock.defer(() => this.#continue());

@@ -6,7 +6,7 @@ import { NO_COST } from './write-cost.ts';
 
 const PUT = encodeCommand({ op: 'put', key: Uint8Array.of(1), value: new Uint8Array(100) });
 
-/** A put that came in a frame of `frameBytes`, and the entry of a batch that has nothing else. */
+/** Returns a put that arrived in a frame of `frameBytes`, and the entry of a batch that contains only that put. */
 function alone(frameBytes: number): { command: Uint8Array; entry: Uint8Array } {
   const command = new Uint8Array(frameBytes).subarray(9, 9 + PUT.length);
   command.set(PUT);
@@ -15,12 +15,12 @@ function alone(frameBytes: number): { command: Uint8Array; entry: Uint8Array } {
   return { command, entry: batch.encode() };
 }
 
-it('keeps no frame of other requests alive for the entry of one write', () => {
+it('the entry of a single write does not retain the frame that the write shares with other requests', () => {
   const { entry } = alone(65_536);
   expect([entry, entry.buffer.byteLength]).toEqual([PUT, PUT.length]);
 });
 
-it('does not copy a write that fills its frame', () => {
+it('a batch does not copy a single write that fills its whole frame', () => {
   const { command, entry } = alone(9 + PUT.length);
   expect(entry).toBe(command);
 });

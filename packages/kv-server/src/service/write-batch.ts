@@ -12,7 +12,7 @@ const MAX_BYTES = 128 * 1024;
 const COMMAND_COST_BYTES = 1_024;
 /** Scanning this many keys takes as long as one write. */
 const KEYS_PER_WRITE = 8;
-/** A single write of more than this is large. */
+/** A single write counts as large if it has more bytes than this. */
 export const LARGE_BYTES: number = 64 * 1024;
 
 /** Writes that share one log entry, to amortise the cost of an entry. */
@@ -59,12 +59,15 @@ export class WriteBatch {
     if (!isLightClient) this.isLightClient = false;
   }
 
-  /** The batch's work, in plain writes. */
+  /** The work that the batch causes, measured in plain writes. */
   get weight(): number {
     return this.responders.length + Math.floor(this.scanCost / KEYS_PER_WRITE);
   }
 
-  /** The batch's work, in bytes: many small writes take longer than one write of their total size. */
+  /**
+   * The work that the batch causes, measured in bytes. It includes a cost for each write, because many small writes
+   * take longer than one write of the same total size.
+   */
   get cost(): number {
     return this.#bytes + this.weight * COMMAND_COST_BYTES;
   }
@@ -81,7 +84,8 @@ export class WriteBatch {
   encode(): Uint8Array {
     const [only] = this.#commands;
     if (this.#traces.length > 0) return encodeBatch([encodeTraces(this.#traces), ...this.#commands]);
-    // The log keeps its entries in memory, and a command may be a small part of a frame.
+    // Copy a single command out of its frame. The log keeps its entries in memory, and would otherwise retain the whole
+    // frame.
     return this.#commands.length === 1 && only !== undefined ? owned(only) : encodeBatch(this.#commands);
   }
 

@@ -13,49 +13,61 @@ import type { KvNode } from './kv-node.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 import { sizeOf, type WriteCost } from './write-cost.ts';
 
-/** A queue longer than is needed to keep the disk and the peers busy only adds latency. */
+/**
+ * The load shedding for ordinary writes. A queue only needs to keep the disk and the peers busy, and any further length
+ * just adds latency.
+ */
 const WRITE_SHEDDING: LoadShedderOptions = { maxWaitMs: 500, initialLimit: 16_384, minLimit: 1_024 };
-/** Counts bytes. Large writes may wait longer, but clients time out after 5 s. */
+/**
+ * The load shedding for large writes, which counts bytes. Large writes may wait longer than others, but clients time
+ * out after 5 s.
+ */
 const LARGE_WRITE_SHEDDING: LoadShedderOptions = {
   maxWaitMs: 4_000,
   initialLimit: Infinity,
   minLimit: 2 * 1_048_576,
 };
-/** Bytes in flight per semaphore: each MiB occupies the disk, the peers and this process for a while. */
+/**
+ * The most bytes that each semaphore lets be in flight. Each MiB occupies the disk, the peers and this process for a
+ * while.
+ */
 const MAX_COST_IN_FLIGHT = 2 * 1_048_576;
 
-/** Bytes in flight in the lane without a semaphore, while the writes are slowed for lack of memory. */
+/**
+ * The most bytes in flight in the lane for light clients, which has no semaphore. This limit applies only while writes
+ * are slowed for lack of memory.
+ */
 const MAX_SLOWED_LIGHT_BYTES = 262_144;
-/** A lane waits this long after the leader has refused a batch, instead of sending it the whole queue in vain. */
+/** After the leader has refused a batch, its lane waits this long instead of sending the rest of its queue in vain. */
 const BUSY_BACKOFF_MS = 100;
-/** A transaction that scans more keys would delay other writes, and takes the lane for wide transactions. */
+/** A transaction that scans more keys than this would delay other writes, so it uses the lane for wide transactions. */
 const MAX_LIGHT_SCAN_COST = 512;
 const NO_MEMORY_FOR_COPIES = 'the server has too little memory for the answer; try again';
 
 /** The queue through which one class of writes enters the log. */
 interface Lane {
   readonly shedder: LoadShedder;
-  /** Null: the bytes in flight are not limited. */
+  /** Limits the bytes in flight. Null if they are not limited. */
   readonly semaphore: Semaphore | null;
 }
 
 /**
- * Whether the requests of a batch keep their order. If they need not, a large write or a scan is proposed alone, and
- * the others do not wait for its lane.
+ * Whether the requests of a batch keep their order. If they need not, a large write or a scan is proposed separately,
+ * so that the other requests do not wait in its lane.
  */
 type Gathering = 'ordered' | 'unordered';
 
-/** Writes that were done since the start. */
+/** The writes that have been completed since the server started. */
 export interface WritesDone {
   count: number;
   /** The sum of their latencies. */
   waitedMs: number;
 }
 
-/** Counts writes, each on its own even where several share a log entry. */
+/** Counts writes individually, even if several of them share a log entry. */
 export interface Proposals {
   pending: number;
-  /** Refused by Raft, or with an unknown outcome. */
+  /** The writes that Raft refused, or whose outcome is unknown. */
   failed: number;
 }
 
@@ -77,16 +89,19 @@ export interface WriteBatcherOptions<Read> {
 }
 
 /**
- * Submits writes and linearizable reads to the Raft node. Requests that arrive together are batched into few
- * log entries. Each class of writes has its own lane with load shedding, which prevents head-of-line blocking
- * of light clients behind bulk work.
+ * Submits writes and linearizable reads to the Raft node. Requests that arrive together are batched into a few log
+ * entries. Each class of writes has its own queue, called a lane, with its own load shedding. This keeps light clients
+ * from being blocked behind bulk work.
  */
 export class WriteBatcher<Read> {
   readonly #options: WriteBatcherOptions<Read>;
-  /** Writes of clients with few requests in flight. No semaphore, so they never queue behind bulk writes. */
+  /**
+   * The lane for the writes of clients with few requests in flight. It has no semaphore, so these writes never queue
+   * behind bulk writes.
+   */
   readonly #light: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: null };
   readonly #bulk: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
-  /** Transactions that scan many keys, which every replica must do. */
+  /** The lane for transactions that make every replica scan many keys. */
   readonly #wide: Lane = { shedder: new LoadShedder(WRITE_SHEDDING), semaphore: this.#newSemaphore() };
   /** Large writes. This lane's shedder counts bytes; the others count writes. */
   readonly #large: Lane = { shedder: new LoadShedder(LARGE_WRITE_SHEDDING), semaphore: this.#newSemaphore() };
@@ -94,12 +109,13 @@ export class WriteBatcher<Read> {
   #reads: Read[] = [];
   #gathering: Gathering | null = null;
   /**
-   * When the current batch arrived. Reading the clock for each write would cost more than counting the write.
+   * When the current batch arrived. The clock is read once per batch, because reading it for each write would cost more
+   * than counting the write.
    */
   #gatheredAt = 0;
   /**
-   * The lane in which an earlier write of this batch is queued; later requests follow it, to keep their
-   * order.
+   * The lane in which an earlier write of this batch is queued. Later requests use the same lane, so that they keep
+   * their order.
    */
   #blockedLane: Lane | null = null;
   #inFlight = 0;
@@ -113,14 +129,14 @@ export class WriteBatcher<Read> {
     this.#options = options;
   }
 
-  /** Requests that wait for their answers. */
+  /** The number of requests that are waiting for their answers. */
   get inFlight(): number {
     return this.#inFlight;
   }
 
   /** Whether a write of about `bytes` would wait too long, and should be shed. */
   isFull(bytes: number, isLightClient: boolean, scanCost = 0): boolean {
-    // Many small scans in one batch add up to a wide one.
+    // Many small scans in one batch add up to a wide scan.
     const together = scanCost === 0 ? 0 : scanCost + (this.#batch?.scanCost ?? 0);
     const lane = this.#laneOf(bytes > LARGE_BYTES, isLightClient, together);
     if (
@@ -139,7 +155,7 @@ export class WriteBatcher<Read> {
     if (this.#inFlight > 0) await new Promise<void>((resolve) => this.#whenDrained.push(resolve));
   }
 
-  /** Batches the requests that `hand` submits: their writes share log entries. */
+  /** Batches the requests that the callback `hand` submits, so that their writes share log entries. */
   together(hand: () => void, gathering: Gathering): void {
     this.#gatheredAt = this.#options.clock.monotonicNow();
     this.#gathering = gathering;
@@ -157,7 +173,10 @@ export class WriteBatcher<Read> {
     if (this.#gathering === null) this.#submit();
   }
 
-  /** `entry`: whether other writes may share its log entry. `sender`: the user whose permissions the replicas check. */
+  /**
+   * Submits a write. `entry` says whether other writes may share its log entry. `sender` is the user whose permissions
+   * the replicas check.
+   */
   write(
     command: Uint8Array,
     respond: ReplyCallback,
@@ -190,7 +209,7 @@ export class WriteBatcher<Read> {
     return isLarge ? this.#large : isLightClient ? this.#light : this.#bulk;
   }
 
-  /** Submits the batch; reads last, because they must see the writes that arrived with them. */
+  /** Submits the batch. Reads are submitted last, because they must see the writes that arrived with them. */
   #submit(): void {
     const reads = this.#reads;
     this.#reads = [];
@@ -227,7 +246,9 @@ export class WriteBatcher<Read> {
     const batch = this.#batch;
     this.#batch = null;
     if (batch === null) return;
-    // The memory for requests bounds the other bytes in the lane without a semaphore, but not the copies.
+    // The lane for light clients has no semaphore. The memory limit for requests bounds the bytes of its commands, but
+    // not the stored values that they copy. A batch that copies values therefore uses that lane only while the lane is
+    // not full.
     const isLight = batch.isLightClient && (batch.copiedBytes === 0 || this.#lightBytes < MAX_COST_IN_FLIGHT);
     const lane = this.#blockedLane ?? this.#laneOf(batch.isLarge, isLight, batch.scanCost);
     const { shedder, semaphore } = lane;
@@ -253,9 +274,9 @@ export class WriteBatcher<Read> {
   #propose(batch: WriteBatch, shedder: LoadShedder, ticket: Ticket, onEnd: (isBusy: boolean) => void): void {
     const { clock, gate, done, logTime, onReply, onFailure, memoryGuard } = this.#options;
     const entry = batch.encode();
-    // Stamp when proposing, as a third-party `KvNode` need not call `finish`, and again when the node takes the entry. A
-    // paused leader may be deposed by then, and would forward a time far ahead of its successor's: leases
-    // would expire early.
+    // Stamp the entry twice: now, because a third-party `KvNode` need not call `finish`, and again when the node
+    // accepts the entry. A leader that was paused in between may have been deposed by then. With the first stamp, it
+    // would forward a time far ahead of its successor's time, and leases would expire early.
     const stamp = (): void => batch.stamp(entry, logTime());
     const onOutcome = (outcome: ProposalOutcome<Replies>): void => {
       gate.leave();
@@ -266,7 +287,7 @@ export class WriteBatcher<Read> {
         done.waitedMs += batch.responders.length * (now - ticket.since);
       } else {
         shedder.giveUp(ticket);
-        // Without a leader nothing was proposed, and the caller tries again, many times a second.
+        // Do not count `not_leader` as a failure. Nothing was proposed, and the caller retries many times a second.
         if (outcome.error.code !== 'not_leader') this.proposals.failed += batch.responders.length;
       }
       this.proposals.pending -= batch.responders.length;
@@ -280,8 +301,8 @@ export class WriteBatcher<Read> {
     };
     gate.enter(() => {
       stamp();
-      // This is checked late, because the answers of the earlier batches count too. The outcome must not be
-      // delivered within this call.
+      // The memory for copies is checked this late because the answers of the earlier batches count too. A refusal is
+      // deferred, because the outcome must not be delivered within this call.
       if (memoryGuard.admitsCopies(batch.copiedBytes)) this.node?.propose(entry, onOutcome, stamp);
       else clock.defer(() => onOutcome({ ok: false, error: new RaftError('busy', NO_MEMORY_FOR_COPIES) }));
     });

@@ -7,17 +7,17 @@ import { scanCostOf } from '../machine/transactions/scan-cost.ts';
 /** Copied bytes reach neither the disk nor the peers, so this many count as one byte of a command. */
 const COPIES_PER_BYTE = 8;
 
-/** What a write costs every replica, besides its own bytes. */
+/** The work that a write causes on every replica, in addition to handling its own bytes. */
 export interface WriteCost {
   /** The number of keys that its ranges scan. */
   readonly scanCost: number;
-  /** The stored bytes that it returns or writes again. */
+  /** The stored bytes that the write returns or rewrites. */
   readonly copiedBytes: number;
 }
 
 export const NO_COST: WriteCost = { scanCost: 0, copiedBytes: 0 };
 
-/** The bytes with which a write counts in its batch and its lane. */
+/** The size that a write counts for in its batch and in its lane. */
 export function sizeOf(command: Uint8Array, { copiedBytes }: WriteCost): number {
   return command.length + Math.floor(copiedBytes / COPIES_PER_BYTE);
 }

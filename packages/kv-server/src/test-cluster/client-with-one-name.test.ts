@@ -41,12 +41,12 @@ async function listenSilently(port: number): Promise<void> {
 }
 
 // Only Linux has more than one loopback address.
-describe.runIf(process.platform === 'linux')('a client that is given one name', () => {
+describe.runIf(process.platform === 'linux')('a client that is given a single host name', () => {
   it.each([
     { first: SILENT, hasTls: false },
     { first: ALONE, hasTls: false },
     { first: SILENT, hasTls: true },
-  ])('reaches the healthy node behind it (%o)', async ({ first, hasTls }) => {
+  ])('reaches the healthy node among the addresses of that name (%o)', async ({ first, hasTls }) => {
     const port = await freePort();
     const files = certificates();
     const tls = hasTls ? { tls: { read: () => files } } : {};

@@ -1,7 +1,7 @@
 import { MemoryLogStore, MemorySnapshotStore } from '@seaworthy/core/testing';
 import type { OpenStorage } from '@seaworthy/replica/internal';
 
-/** The data of one node, which outlive its restarts. */
+/** The data of one node, which is kept across the node's restarts. */
 export class MemoryDisk {
   #logStore = new MemoryLogStore();
   #snapshotStore = new MemorySnapshotStore();

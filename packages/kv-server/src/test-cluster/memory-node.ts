@@ -12,7 +12,7 @@ const TIMING = { heartbeatMs: 25, electionTimeoutMs: 200 };
 /** A server whose disk and whose network to its peers are in memory. Clients reach it over a real socket. */
 export class MemoryNode {
   readonly name: string;
-  /** Its address in the memory network; nothing listens there. */
+  /** The node's address in the memory network. No real socket listens at this address. */
   readonly peerAddress: Address;
   readonly #network: MemoryNetwork;
   readonly #disk = new MemoryDisk();
@@ -46,7 +46,10 @@ export class MemoryNode {
     });
   }
 
-  /** Stops the Raft node first, so that it does not hand over its leadership: to its peers this is a crash. */
+  /**
+   * Stops the server as if it had crashed. The Raft node is stopped first, so that it does not hand over its
+   * leadership.
+   */
   async stop(): Promise<void> {
     const server = this.#server;
     this.#server = null;

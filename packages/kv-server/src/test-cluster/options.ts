@@ -25,20 +25,23 @@ const SET_BY_CLUSTER = [
 ] as const satisfies readonly (keyof KvServerOptions)[];
 
 export interface TestClusterOptions {
-  /** 1 to 7. Default 1. It takes three to survive the loss of one. */
+  /** The number of nodes, from 1 to 7. Default 1. A cluster needs three nodes to survive the loss of one. */
   readonly nodes?: number | undefined;
-  /** Whether clients need credentials. The cluster's own clients are `root` unless they are given others. Default false. */
+  /**
+   * Whether clients need credentials. The clients that the cluster creates act as `root`, unless they are given other
+   * credentials. Default false.
+   */
   readonly accessControl?: boolean | undefined;
-  /** For `cluster.client`, and the defaults of `cluster.connect()`. */
+  /** The options for `cluster.client`. They are also the defaults for `cluster.connect()`. */
   readonly client?: Omit<TestClientOptions, 'user' | 'password' | 'token'> | undefined;
-  /** For every node, such as `limits`, `settings` or `onWarning`. */
+  /** The options for every node, such as `limits`, `settings` or `onWarning`. */
   readonly server?: Omit<KvServerOptions, (typeof SET_BY_CLUSTER)[number]> | undefined;
 }
 
 const KNOWN = ['nodes', 'accessControl', 'client', 'server'];
 const MAX_NODES = 7;
 
-/** Throws `invalid_argument`. */
+/** Throws `invalid_argument` if the options are invalid. */
 export function checkOptions(options: TestClusterOptions): void {
   if (typeof options !== 'object' || options === null)
     throw invalidArgument(`expected options such as { nodes: 3 }, got ${String(options)}`);

@@ -4,13 +4,16 @@ import { scheduler } from 'node:timers/promises';
 import type { Cancel, Clock } from '@seaworthy/core';
 import { MAX_TIMER_MS } from '@seaworthy/replica/internal';
 
-/** Fake timers replace the scheduler's method, but not that of its prototype. */
+/**
+ * Use the prototype's `wait`, because fake timers replace the method on the scheduler itself but not on its prototype.
+ */
 const wait =
   (Object.getPrototypeOf(scheduler) as Partial<typeof scheduler>).wait ?? scheduler.wait.bind(scheduler);
 
 /**
- * Real time, also under a test's fake timers. Its timers can all be cancelled: the memory network and stopped servers
- * leave short ones behind, which would delay the end of a test's process.
+ * A clock that uses real time, even under a test's fake timers. All its timers can be cancelled at once. That is needed
+ * because the memory network and stopped servers leave short timers behind, which would delay the exit of a test's
+ * process.
  */
 export class StoppableClock implements Clock {
   readonly #timers = new Set<AbortController>();

@@ -30,7 +30,7 @@ export class TcpProxy {
     return this.#url;
   }
 
-  /** Ends all connections, and new ones too until {@link heal}. */
+  /** Ends all connections, and keeps ending new connections until {@link heal} is called. */
   cut(): void {
     this.#isCut = true;
     this.disconnect();

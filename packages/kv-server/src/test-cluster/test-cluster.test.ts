@@ -7,7 +7,7 @@ const client = { timeoutMs: 60_000 };
 const BRIEFLY = { timeoutMs: 30 };
 
 describe('a test cluster', () => {
-  it('shares nothing with another one, and offers every operation at once', async () => {
+  it('shares nothing with another test cluster, and offers every operation as soon as it has started', async () => {
     const started = await Promise.all([startTestCluster({ client }), startTestCluster({ client })]);
     await using one = started[0];
     await using other = started[1];
@@ -16,7 +16,7 @@ describe('a test cluster', () => {
     expect(await other.client.get('a')).toBeNull();
   });
 
-  it('cuts off one client, or all that use its endpoints, and heals', async () => {
+  it('cuts off a single client or all clients of its endpoints, and lets them connect again', async () => {
     await using cluster = await startTestCluster({ client });
     await using application = await connect({ endpoints: cluster.endpoints, ...client });
     const further = await cluster.connect();
@@ -34,7 +34,7 @@ describe('a test cluster', () => {
     await expect(cluster.createUser('app', [])).rejects.toThrow('accessControl: true');
   });
 
-  it('has users with rights on a prefix only', async () => {
+  it('creates users whose rights are limited to a prefix', async () => {
     await using cluster = await startTestCluster({ accessControl: true, client });
     const user = await cluster.connect(
       await cluster.createUser('app', [{ prefix: 'app/', access: 'readwrite' }]),
@@ -47,7 +47,7 @@ describe('a test cluster', () => {
     expect([(await fetch(url)).status, (await fetch(url, { headers })).status]).toEqual([401, 200]);
   });
 
-  it('closes its clients, also during a restart, and refuses further use', async () => {
+  it('closes its clients when it is closed, even during a restart, and refuses further use', async () => {
     const cluster = await startTestCluster({ client });
     const further = await cluster.connect();
     await cluster.stopLeader();

@@ -19,7 +19,7 @@ const POLL_MS = 2;
 /** Long, because a test must not fail on a busy machine. */
 const WAIT_MS = 60_000;
 
-/** One proxy for each node: the way that some clients take to the cluster. */
+/** The path that a group of clients takes to the cluster, which consists of one proxy for each node. */
 type Route = ReadonlyMap<MemoryNode, TcpProxy>;
 
 /** Real servers in this process, with their data in memory. Created by {@link startTestCluster}. */
@@ -29,11 +29,11 @@ export class TestCluster {
   readonly #clock = new StoppableClock();
   readonly #routes: Route[] = [];
   readonly #clients = new Map<Client, Route>();
-  /** Set by {@link run}, like the client. */
+  /** Both `#sharedRoute` and `#client` are set by {@link run}. */
   #sharedRoute!: Route;
   #client!: Client;
   #credentials: Credentials = {};
-  /** The end of the queue of operations that start or stop something; they must not overlap. */
+  /** The last operation in the queue of operations that start or stop something. These operations must not overlap. */
   #last: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | null = null;
 
@@ -57,7 +57,7 @@ export class TestCluster {
     return urlsOf(this.#sharedRoute);
   }
 
-  /** The token of `root` with `accessControl`; otherwise empty. */
+  /** The token of `root` if `accessControl` is set, and otherwise an empty object. */
   get credentials(): Credentials {
     return this.#credentials;
   }
@@ -71,7 +71,7 @@ export class TestCluster {
   async createUser(name: string, permissions: readonly Permission[]): Promise<{ readonly token: string }> {
     if (this.#options.accessControl !== true)
       throw invalidArgument('permissions have no effect without startTestCluster({ accessControl: true })');
-    // A client of its own, because the test may have closed or cut off the others.
+    // Use a separate client, because the test may have closed or cut off the other clients.
     await using root = await this.connect({ timeoutMs: WAIT_MS });
     await root.access.setRole(name, permissions, { when: 'new' });
     return await createUser(root, name, name);
@@ -99,14 +99,14 @@ export class TestCluster {
   }
 
   /**
-   * Ends the connections of a client, and refuses its new ones until {@link heal}. The default is {@link client}, with
-   * all that connect to {@link endpoints}.
+   * Ends the connections of a client, and refuses its new connections until {@link heal} is called. By default, this
+   * cuts off {@link client} and all clients that connect to {@link endpoints}.
    */
   cutOff(client: Client = this.#client): void {
     for (const proxy of this.#routeOf(client).values()) proxy.cut();
   }
 
-  /** Lets a client connect again; by default, all clients. */
+  /** Lets a client connect again. By default, this applies to all clients. */
   heal(client?: Client): void {
     for (const route of client === undefined ? this.#routes : [this.#routeOf(client)])
       for (const proxy of route.values()) proxy.heal();
@@ -137,11 +137,12 @@ export class TestCluster {
       .map(([node, { url }]) =>
         node.start({ clock: this.#clock, ...this.#options.server, members, advertiseClients: url }),
       );
-    // If one fails, the others must have started before they can be stopped.
+    // Wait for all starts to settle first. If one node fails, the others must have finished starting before they can be
+    // stopped.
     await Promise.allSettled(starts);
     await Promise.all(starts);
     await this.#waitFor('all nodes to take part', () => this.#nodes.every(({ server }) => server?.node));
-    // Saves the wait for an election timeout.
+    // Start an election right away, to avoid waiting for an election timeout.
     if (!this.#nodes.some(({ server }) => server?.service.leads)) this.#nodes[0]?.server?.node?.campaign();
     await this.#waitFor('all nodes to offer every operation', () => {
       const isCurrent = this.#nodes.every(
@@ -171,7 +172,7 @@ export class TestCluster {
       ...(hasCredentials ? {} : this.#credentials),
       ...options,
       endpoints: urlsOf(route),
-      // The servers advertise the shared route, by which a client would escape `cutOff`.
+      // Turn discovery off. The servers advertise the shared route, and a client that used it would bypass `cutOff`.
       discover: false,
     });
     this.#clients.set(client, route);

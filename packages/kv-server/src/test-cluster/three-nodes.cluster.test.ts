@@ -23,7 +23,7 @@ it('a test cluster survives the stop of its leader, and restarts nodes with thei
   expect((await cluster.client.status()).map(({ reachable }) => reachable)).toEqual([true, true, true]);
 });
 
-it('a closed test cluster leaves no timer, and its process ends', async () => {
+it('a closed test cluster leaves no timer behind, so its process exits', async () => {
   const program = `
     import { startTestCluster } from '${moduleOf(new URL('index.ts', import.meta.url)).href}';
     const cluster = await startTestCluster({ nodes: 3, client: { timeoutMs: 60_000 } });

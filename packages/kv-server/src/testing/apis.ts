@@ -86,15 +86,15 @@ export interface OpenApis {
   readonly service: KvService;
   readonly node: FakeNode;
   readonly machine: KvStateMachine;
-  /** Errors that no client caused. */
+  /** The errors that were not caused by a client. */
   readonly internal: readonly unknown[];
-  /** Makes the node follow another. */
+  /** Makes the node a follower of `leader`. */
   follow(leader: string): void;
   /** Advances the clock by which the connection limiter measures idle time. */
   idle(ms: number): void;
 }
 
-/** A connection that sends and gets text. */
+/** A connection that sends and receives raw text. */
 export class Peer {
   readonly socket: Socket;
   text = '';
@@ -127,7 +127,7 @@ export class Peer {
     return this.until('the connection to end', ({ hasEnded }) => hasEnded);
   }
 
-  /** Sends the head of a request, and with it what there is of the body. */
+  /** Sends the head of a request, together with the given first part of its body. */
   begin(method: string, path: string, headers: Record<string, string | number> = {}, body = ''): this {
     this.text = '';
     const lines = Object.entries({ host: 'n1:7400', ...headers }).map(
@@ -137,7 +137,7 @@ export class Peer {
     return this;
   }
 
-  /** The next answer with a body of JSON. */
+  /** Waits for the next answer that has a JSON body. */
   async answer(): Promise<string> {
     await this.until(
       'an answer with a JSON body',

@@ -6,7 +6,7 @@ let writers = 0;
 export class Writer {
   readonly #machines: readonly Machine[];
   readonly #acknowledged = new Map<string, string>();
-  /** Writers share no keys. */
+  /** The prefix of this writer's keys, so that writers share no keys. */
   readonly #name = `w${++writers}`;
   #count = 0;
   #attempts = 0;

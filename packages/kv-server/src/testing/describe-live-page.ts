@@ -11,7 +11,7 @@ import { ServerCluster } from './server-cluster.ts';
 /** Slow enough that a busy machine causes few elections. */
 export const PAGE_TIMING = { heartbeatMs: 30, electionTimeoutMs: 300 };
 
-/** A cluster and one browser tab. Its members are set once the tests run. */
+/** A cluster and one browser tab. The fields of this class are set once the tests run. */
 export class LivePageFixture {
   cluster!: ServerCluster;
   page!: Page;
@@ -62,7 +62,10 @@ export class LivePageFixture {
   }
 }
 
-/** Tests of the live page that share a cluster and a browser. Each fails if the page logs an error. */
+/**
+ * Defines a suite of tests of the live page that share a cluster and a browser. Each test fails if the page logs an
+ * error.
+ */
 export function describeLivePage(
   name: string,
   { nodes, ...options }: { readonly nodes: number } & Partial<KvServerOptions>,

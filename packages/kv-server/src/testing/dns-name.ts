@@ -15,7 +15,7 @@ dns.resolveSrv = async () => JSON.parse(await readFile(new URL('records.json', i
 syncBuiltinESMExports();
 `;
 
-/** From now on {@link DNS_NAME} leads to these machines. The records are kept in `directory`. */
+/** Makes {@link DNS_NAME} resolve to these machines. The records are kept in `directory`. */
 export async function publishIn(directory: string, machines: readonly Machine[]): Promise<void> {
   const replace = async (name: string, text: string): Promise<string> => {
     const file = join(directory, name);

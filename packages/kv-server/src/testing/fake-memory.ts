@@ -6,11 +6,11 @@ const MIB = 1_048_576;
 
 export interface FakeMemory {
   readonly headroom: Headroom;
-  /** In MiB, apart from `heapShare`. The sampler sees a change within a second. */
+  /** The simulated memory use. All figures except `heapShare` are in MiB. The sampler sees a change within a second. */
   readonly use: Record<'resident' | 'used' | 'cgroup' | 'free' | 'sockets' | 'heapShare', number>;
 }
 
-/** A sampler of a node with 512 MiB, whose use the test sets. */
+/** A memory sampler for a node with 512 MiB. The test sets how much of that memory is in use. */
 export function fakeMemory(
   clock: Pick<Clock, 'monotonicNow'>,
   given: Partial<FakeMemory['use']> = {},

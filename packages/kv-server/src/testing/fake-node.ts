@@ -20,7 +20,7 @@ export class FakeNode implements KvNode {
   readonly id = nodeId('n1');
   role: Role = 'leader';
   leader: string | null = 'n1';
-  /** While set, proposals and reads are answered with this. */
+  /** While this is set, proposals and reads fail with this error. */
   error: RaftError | null = null;
   /** While true, proposals and reads wait. */
   held = false;
@@ -106,7 +106,7 @@ export class FakeNode implements KvNode {
   }
 }
 
-/** A server that is not the leader. */
+/** The error from a node that is not the leader. */
 export function notLeader(leader: string | null): RaftError {
   return new RaftError('not_leader', 'this node is not the leader', {
     leader: leader === null ? null : nodeId(leader),

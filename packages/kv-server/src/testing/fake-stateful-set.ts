@@ -12,10 +12,13 @@ const PATH = '/apis/apps/v1/namespaces/tests/statefulsets/kv';
 const TOKEN = 'token-of-the-pods';
 const DAY_MS = 86_400_000;
 
-/** A StatefulSet `kv` of up to five pods, which are processes, with the part of the Kubernetes API that they read. */
+/**
+ * Simulates a StatefulSet `kv` of up to five pods, which run as processes. It also serves the part of the Kubernetes
+ * API that the pods read.
+ */
 export class FakeStatefulSet {
   readonly pods: readonly [Machine, Machine, Machine, Machine, Machine];
-  /** What the API says. */
+  /** The number of replicas that the fake Kubernetes API reports. */
   replicas = 0;
   isApiDown = false;
   readonly #directory: string;
@@ -51,18 +54,21 @@ export class FakeStatefulSet {
     return new FakeStatefulSet(pods, directory, api);
   }
 
-  /** Starts a pod, which stays for as long as its cluster needs it when it is stopped. */
+  /** Starts a pod. When the pod is told to stop, it keeps running for as long as its cluster needs it. */
   start(pod: Machine, ...flags: readonly string[]): Machine {
     const set = ['--stateful-set', 'kv', '--service-account-dir', this.#directory];
     return pod.start('--cluster', DNS_NAME, ...set, '--shutdown-wait-ms', '600000', ...flags);
   }
 
-  /** From now on the name of the headless Service leads to these pods. */
+  /** Makes the name of the headless Service resolve to these pods. */
   async publish(...pods: readonly Machine[]): Promise<void> {
     await publishIn(this.#directory, pods);
   }
 
-  /** Starts and stops pods, all at once as with `podManagementPolicy: Parallel`. Their directories stay. */
+  /**
+   * Starts and stops pods, all at once, as with `podManagementPolicy: Parallel`. The directories of stopped pods are
+   * kept.
+   */
   async scale(replicas: number, ...flags: readonly string[]): Promise<void> {
     this.replicas = replicas;
     await Promise.all(this.pods.slice(replicas).map((pod) => pod.stop()));

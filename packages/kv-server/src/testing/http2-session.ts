@@ -33,10 +33,13 @@ export function headersFrame(stream: number, headers: readonly Header[] = REQUES
 export interface TestConnection {
   readonly session: Http2Session;
   readonly output: { readonly bytes: number; readonly isBlocked: boolean; progressAt: number };
-  /** What the server has sent. */
+  /** The frames that the server has sent. */
   readonly frames: Frame[];
   readonly streams: Http2Stream[];
-  /** Pieces of request bodies as text, `end` for the end of one, and errors of the server. */
+  /**
+   * The events on the server's side: the pieces of request bodies as text, `end` for the end of a body, and the
+   * server's errors.
+   */
   readonly heard: string[];
   readonly say: (...pieces: readonly Buffer[]) => void;
   readonly pings: () => number;

@@ -26,7 +26,10 @@ organizationName=supplied
 commonName=supplied
 `;
 
-/** Runs `openssl` in a folder that holds `files` for that time, and returns what it prints. */
+/**
+ * Runs `openssl` commands in a temporary folder that contains `files`, and returns the contents of the file `out` that
+ * they write.
+ */
 function openssl(files: Readonly<Record<string, string>>, ...commands: readonly string[]): string {
   const cwd = mkdtempSync(join(tmpdir(), 'seaworthy-'));
   try {
@@ -38,11 +41,15 @@ function openssl(files: Readonly<Record<string, string>>, ...commands: readonly 
   }
 }
 
-/** A certificate that `signer` signs, or that signs itself. With negative `days` it has expired. */
+/**
+ * Issues a certificate that is signed by `signer`, or is self-signed if `signer` is null. If `days` is negative, the
+ * certificate has already expired.
+ */
 export function issue(name: string, extensions: string, signer: Issued | null, days = 365): Issued {
   const key = openssl({}, 'genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out out');
   const signedBy = signer === null ? '-signkey key' : '-CA ca -CAkey ca-key -CAcreateserial';
-  // `x509` of OpenSSL 3.5 refuses negative days, and that of 3.0 takes no dates.
+  // Use `ca` for an expired certificate. In OpenSSL 3.5, `x509` refuses negative days, and in 3.0 it does not accept
+  // dates.
   const sign =
     days < 0
       ? 'ca -batch -notext -config config -cert ca -keyfile ca-key -outdir . -startdate 200101000000Z -enddate 200102000000Z'

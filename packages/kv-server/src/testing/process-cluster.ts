@@ -12,7 +12,10 @@ import { ServerProcess } from './server-process.ts';
 
 /** Short timeouts that a busy machine can still meet. */
 const TIMING_FLAGS = ['--heartbeat-ms', '50', '--election-timeout-ms', '300', '--segment-bytes', '65536'];
-/** The command that users run. Unlike the single file, it has a compile cache, which the machines of a cluster share. */
+/**
+ * The command that users run. Unlike the single-file bundle, it has a compile cache, which the machines of a cluster
+ * share.
+ */
 const COMMAND = fileURLToPath(new URL('../../bin/seaworthy-server.js', import.meta.url));
 const LOG_CHARACTERS = 5000;
 
@@ -34,7 +37,7 @@ export class ProcessCluster {
     return opened;
   }
 
-  /** Machines that nothing has run on yet. */
+  /** Creates new machines, on which no server has run yet. */
   async machines<Names extends readonly string[]>(
     ...names: Names
   ): Promise<{ [Position in keyof Names]: Machine }> {
@@ -49,7 +52,7 @@ export class ProcessCluster {
     return made as { [Position in keyof Names]: Machine };
   }
 
-  /** Ends what still runs: the next test needs the processors. */
+  /** Kills all servers that are still running, to free the processors for the next test. */
   async clear(): Promise<void> {
     await Promise.all(this.#machines.map((machine) => machine.kill()));
   }
@@ -63,11 +66,11 @@ export class ProcessCluster {
 /** One node's name, ports and data directory. */
 export class Machine {
   readonly name: string;
-  /** Where it listens. */
+  /** The addresses at which the node listens for peers and for clients. */
   peers = '';
   clients = '';
   readonly directory: string;
-  /** Environment variables of its node. */
+  /** The environment variables of the node's process. */
   env: Record<string, string> = {};
   readonly #file: string;
   #program: ServerProcess | null = null;
@@ -143,14 +146,15 @@ export class Machine {
     };
     this.#program?.child.kill('SIGSTOP');
     try {
-      // A rename that the node had begun may still finish, and take away a file that was listed.
+      // Retry once. A rename that the node began before it was paused may still finish, and remove a file that the copy
+      // has already listed.
       await copy().catch(copy);
     } finally {
       this.#program?.child.kill('SIGCONT');
     }
   }
 
-  /** Puts a copy in the place of the directory. */
+  /** Replaces the data directory with a copy. */
   async restoreFrom(directory: string): Promise<void> {
     await rm(this.directory, { recursive: true, force: true });
     await cp(directory, this.directory, { recursive: true });
@@ -195,7 +199,10 @@ export class Machine {
   }
 }
 
-/** Starts the nodes at once, and waits until each listens or has exited. For nodes that may never become ready. */
+/**
+ * Starts the nodes at once, and waits until each of them listens or has exited. Use this for nodes that may never
+ * become ready.
+ */
 export async function startAll(machines: readonly Machine[], ...flags: readonly string[]): Promise<void> {
   await Promise.all(machines.map((machine) => machine.start(...flags).started()));
 }
@@ -237,7 +244,10 @@ export async function ask(
   }
 }
 
-/** `until` for a condition that depends on machines: it fails at once when all of them have ended, and shows their logs. */
+/**
+ * Like `until`, for a condition that depends on machines. It fails at once if all of the machines have exited, and it
+ * shows their logs.
+ */
 export async function untilWhileRunning<Value>(
   what: string,
   probe: () => Promise<Value | undefined | null | false>,
@@ -260,7 +270,7 @@ export async function membersOf(machine: Machine): Promise<readonly MemberStatus
   return response?.status === 200 ? (response.body as unknown as MemberList).members : [];
 }
 
-/** Waits until exactly the nodes of these names vote, and all of them answer the leader. */
+/** Waits until the voters are exactly the nodes with these names, and all of them respond to the leader. */
 export async function untilVoters(machine: Machine, ...names: readonly string[]): Promise<void> {
   await untilWhileRunning(
     `${names.join(', ')} to vote`,

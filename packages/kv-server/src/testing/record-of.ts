@@ -1,7 +1,7 @@
 import type { KeyRecord } from '../machine/keys/record-page.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../machine/keys/record-pages.ts';
 
-/** A captured record as stores take it in. */
+/** Copies a captured record into the form that a store accepts. */
 export function recordOf(captured: CapturedRecords, location: RecordLocation): KeyRecord {
   const [page, offset] = [captured.pageAt(location), offsetOf(location)];
   return {

@@ -55,7 +55,7 @@ export interface EditableRecord {
   body: Buffer;
 }
 
-/** The snapshot of a machine after `edit` has changed its records, with a checksum that fits. */
+/** The snapshot of a state machine after `edit` has changed its records, with a recomputed checksum. */
 export async function* editedSnapshot(
   machine: KvStateMachine,
   edit: (records: EditableRecord[]) => void,

@@ -11,7 +11,7 @@ import type { KvServerOptions } from '../server/server-options.ts';
 
 /** Whole servers in the test's own process, on real sockets and files. For servers as processes, see `process-cluster.ts`. */
 export class ServerCluster {
-  /** Temporary. It holds each server's data in a directory of the server's name. */
+  /** A temporary directory. It holds each server's data in a subdirectory that is named after the server. */
   readonly directory: string;
   /** The servers that are running, by name. */
   readonly servers = new Map<string, KvServer>();
@@ -26,14 +26,17 @@ export class ServerCluster {
     return new ServerCluster(await mkdtemp(join(tmpdir(), 'seaworthy-cluster-')));
   }
 
-  /** Gives these names a peer address each, and makes them the member list of the servers that start from now on. Returns it as `--cluster` takes it. */
+  /**
+   * Assigns a peer address to each name, and makes these names the member list for all servers that start from now on.
+   * Returns the list in the format of `--cluster`.
+   */
   async setMembers(...names: readonly string[]): Promise<string> {
     this.#members = new Map();
     for (const name of names) this.#members.set(name, { host: '127.0.0.1', port: await freePort() });
     return [...this.#members].map(([name, { host, port }]) => `${name}=${host}:${port}`).join();
   }
 
-  /** Starts or restarts a server. One that is not in the member list is a cluster of its own. */
+  /** Starts or restarts a server. A server that is not in the member list forms a cluster of its own. */
   async start(name: string, options: Partial<KvServerOptions> = {}): Promise<KvServer> {
     const listenPeers = this.#members.get(name);
     const server = await startServer({

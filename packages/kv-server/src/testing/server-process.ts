@@ -1,6 +1,6 @@
 import { TestProcess } from '@seaworthy/test-support';
 
-/** A command of the server as a process, with nothing of this process' environment but `PATH`. */
+/** Runs a command of the server as a process. The process inherits no environment variable except `PATH`. */
 export class ServerProcess extends TestProcess {
   constructor(file: string, args: readonly string[], env: Record<string, string> = {}, uid?: number) {
     super(process.execPath, [file, ...args], {

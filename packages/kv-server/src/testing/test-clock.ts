@@ -2,8 +2,9 @@ import { systemClock, type Clock } from '@seaworthy/core';
 import { onTestFinished } from 'vitest';
 
 /**
- * Real time, whose timers end with the current test. A service on a `FakeNode` is never stopped, and its periodic timers
- * would otherwise go on in the worker while other files run. Timers and monotonic time run `speed` times as fast.
+ * A real-time clock whose timers are cancelled when the current test ends. A service on a `FakeNode` is never stopped,
+ * so its periodic timers would otherwise keep running in the worker while other test files run. Timers and monotonic
+ * time run `speed` times as fast.
  */
 export function testClock(speed = 1): Clock {
   const cancels: (() => void)[] = [];

@@ -28,14 +28,14 @@ interface Opened {
   readonly certificates: Certificates;
   readonly clock: VirtualClock;
   readonly warnings: readonly string[];
-  /** Changes some of the first files, and has them read. */
+  /** Replaces some of the initial files, and makes the certificates reload them. */
   readonly change: (files: Partial<CertificateFiles>) => Promise<void>;
 }
 
 async function open(use: 'clients' | 'peers', first: CertificateFiles): Promise<Opened> {
   let files = first;
   const clock = new VirtualClock();
-  // OpenSSL dates what it signs by the real clock.
+  // Use the real time of day, because OpenSSL dates the certificates that it signs by the real clock.
   clock.wallNow = () => Date.now() + clock.monotonicNow();
   const warnings: string[] = [];
   const certificates = await Certificates.open({
@@ -52,7 +52,10 @@ async function open(use: 'clients' | 'peers', first: CertificateFiles): Promise<
   return { certificates, clock, warnings, change };
 }
 
-/** Starts a server that greets each client. Returns how to connect: the greeting, or `refused`, and the socket. */
+/**
+ * Starts a server that greets each client. Returns a function that connects to it, and resolves with the greeting (or
+ * `refused`) and the socket.
+ */
 async function serve(
   certificates: Certificates,
   requireCertificate = true,
@@ -95,7 +98,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     files = { cert: pem(node, middle), key: node.key, ca: pem(root), crl: null };
   });
 
-  it('are read every ten seconds, and replaced once key and certificate fit', async () => {
+  it('are reloaded every ten seconds, and are replaced once the new key and certificate match', async () => {
     const next = issue('node', NODE, middle);
     let current = files;
     const clock = new VirtualClock();
@@ -119,7 +122,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.current.files.cert).toBe(files.cert);
   });
 
-  it('are renewed for clients where ca.crt is only the authority of clients', async () => {
+  it('are renewed for clients even if ca.crt holds only the authority that signs client certificates', async () => {
     const { certificates, change } = await open('clients', { ...files, ca: pem(stranger) });
     const next = issue('node', NODE, middle);
     await change(own(next));
@@ -149,7 +152,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
       /does not include 127.0.0.1/,
     ],
     ['a list that revokes the node', () => ({ crl: revoke(middle, node) }), /is revoked in ca.crl/],
-  ])('stay in use with %s, which is reported once', async (_, changed, why) => {
+  ])('stay in use if the new files have %s, and the problem is reported once', async (_, changed, why) => {
     const { certificates, warnings, change } = await open('peers', files);
     await change(changed());
     await certificates.renew();
@@ -160,7 +163,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.trouble).toBeNull();
   });
 
-  it('stay in use for clients if the new ones have expired, or their list is emptied', async () => {
+  it('stay in use for clients if the new certificate has expired, or if the revocation list is emptied', async () => {
     const { certificates, change } = await open('clients', { ...files, crl: revoke(middle, gone) });
     await change(own(issue('node', NODE, middle, -1)));
     expect(certificates.trouble).toMatch(/has expired/);
@@ -168,7 +171,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.trouble).toMatch(/ca.crl is empty/);
   });
 
-  it('have their defect named at the start, and are still renewed', async () => {
+  it('cause a warning at startup if they are defective, and can still be renewed', async () => {
     const { certificates, warnings, change } = await open('peers', { ...files, ca: pem(stranger) });
     expect(warnings).toEqual([
       expect.stringMatching(/^connections of peers will fail: no authority in ca.crt/),
@@ -180,7 +183,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.trouble).toBeNull();
   });
 
-  it('expire with the first of the chain, and not with an authority that is being replaced', async () => {
+  it('expire with the earliest expiry in their chain, regardless of an old authority that is being replaced', async () => {
     const { certificates } = await open('peers', {
       ...files,
       ca: pem(issue('old', AUTHORITY, null, 1), root),
@@ -189,7 +192,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(Math.round((certificates.expiry.endsAt - Date.now()) / DAY_MS)).toBe(100);
   });
 
-  it('need no root beside the intermediate, whose siblings are not trusted', async () => {
+  it('work with only the intermediate authority in ca.crt, and then do not trust other intermediates of the same root', async () => {
     const { certificates, warnings } = await open('peers', { ...files, ca: pem(middle) });
     const ask = await serve(certificates);
     const sibling = issue('sibling', AUTHORITY, root);
@@ -206,7 +209,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     ['of the intermediate and the root', () => ({ crl: revoke(middle, gone) + revoke(root) })],
     ['of the root and the intermediate', () => ({ crl: revoke(root) + revoke(middle, gone) })],
     ['of an intermediate without its root', () => ({ crl: revoke(middle, gone), ca: pem(middle) })],
-  ])('refuse only the revoked client with a list %s, and end its connection', async (_, changed) => {
+  ])('refuse only the revoked client, and end its connection, given a revocation list %s', async (_, changed) => {
     const { certificates, warnings, change } = await open('clients', files);
     const ask = await serve(certificates);
     const [[, kept], [, ended]] = [await ask(good, middle), await ask(gone, middle)];
@@ -217,7 +220,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect([kept.destroyed, warnings]).toEqual([false, []]);
   });
 
-  it('refuse the clients of a revoked intermediate, and of one whose list has expired', async () => {
+  it('do not authenticate the clients of an intermediate authority that is revoked, or whose revocation list has expired', async () => {
     const second = issue('second', AUTHORITY, root);
     const { certificates, clock } = await open('clients', { ...files, crl: revoke(root, second) });
     const ask = await serve(certificates, false);
@@ -229,7 +232,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect((await ask(good, middle))[0]).toBe('anonymous');
   });
 
-  it('end the connections of a removed authority, and no others', async () => {
+  it('end the connections of clients whose authority was removed, and no other connections', async () => {
     const { certificates, change } = await open('clients', { ...files, ca: pem(root, stranger) });
     const ask = await serve(certificates);
     const [[, kept], [greeting, ended]] = [
@@ -242,7 +245,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect([greeting, (await ask(good, middle))[0], kept.destroyed]).toEqual(['known', 'known', false]);
   });
 
-  it('keep a revoked node out in both directions', async () => {
+  it('refuse a revoked node on both incoming and outgoing connections', async () => {
     const other = issue('other', NODE, middle);
     const ours = await open('peers', { ...files, crl: revoke(middle, other) });
     const theirs = await open('peers', { ...files, ...own(other) });
@@ -256,7 +259,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(transportTls(theirs.certificates.current, {}).admits?.(shown)).toBe(true);
   });
 
-  it('warn of a list of an unknown authority', async () => {
+  it('warn about a revocation list from an unknown authority', async () => {
     const { warnings } = await open('clients', { ...files, crl: revoke(stranger) });
     expect(warnings).toEqual([expect.stringMatching(/no authority .* has issued a list/)]);
   });

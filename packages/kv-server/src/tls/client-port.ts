@@ -9,7 +9,7 @@ export interface ListenerTls extends Omit<ClientTls, 'read'> {
   readonly certificates: Certificates;
 }
 
-/** What servers of `node:tls` need for the connections of clients. */
+/** The options that a server of `node:tls` needs for client connections. */
 export function serverTls({ certificates, requireCertificate = false }: ListenerTls): TlsOptions {
   const { context } = certificates.current;
   return {
@@ -21,8 +21,9 @@ export function serverTls({ certificates, requireCertificate = false }: Listener
 }
 
 /**
- * Keeps a server's certificates current, and applies the lists of revoked certificates: to new connections, before the listeners that
- * the server has now see them, and to open ones whenever the files change. That also closes those whose authority was removed.
+ * Keeps a server's certificates current, and enforces the revocation lists. New connections are checked before they
+ * reach the listeners that the server has at the time of this call. Open connections are checked whenever the files
+ * change, which also closes the connections whose authority was removed.
  */
 export function followCertificates(server: Server, { certificates, requireCertificate }: ListenerTls): void {
   const identified = new Set<TLSSocket>();
@@ -34,7 +35,7 @@ export function followCertificates(server: Server, { certificates, requireCertif
     if ('authorized' in socket && socket.authorized) {
       if (!isRevoked(socket)) identified.add(socket.once('close', () => identified.delete(socket)));
       else if (requireCertificate === true) return void socket.destroy();
-      // As with any certificate that is not valid, the client may still show a password or a token.
+      // As with any invalid certificate, the client may still authenticate with a password or a token.
       else socket.authorized = false;
     }
     for (const listener of listeners) listener.call(server, socket);

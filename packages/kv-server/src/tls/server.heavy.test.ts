@@ -65,7 +65,7 @@ describe('a server with TLS', () => {
     });
   }
 
-  it('serves clients over HTTPS, and those of the line protocol, but none without TLS', async () => {
+  it('serves HTTPS and the line protocol over TLS, and refuses clients without TLS', async () => {
     const port = await freePort();
     const tls = { read: () => forServer('n1') };
     const server = await cluster.start('n1', { tls, listenLines: { host: '127.0.0.1', port } });
@@ -102,7 +102,7 @@ describe('a server with TLS', () => {
       return response.resume().statusCode;
     };
     const trust = { ca: authority.certificate };
-    // A new cluster refuses users with 503 until it has raised its feature level.
+    // A new cluster refuses to create users, with status 503, until it has raised its feature level.
     await until('alice to be added', () => post('/v1/users', { name: 'alice', roles: ['root'] }, trust), {
       accept: (status) => status !== 503,
     });
@@ -111,7 +111,7 @@ describe('a server with TLS', () => {
     expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
   });
 
-  it('verifies the certificate of every connection, also of a client that wants to resume its session', async () => {
+  it('verifies the certificate of every connection, even if the client asks to resume its TLS session', async () => {
     const server = await cluster.start('n1', { tls: { read: () => forServer('n1') } });
     const { cert, key } = forClient('alice');
     const options = { agent: new Agent(), ca: authority.certificate, cert, key };
@@ -151,7 +151,7 @@ describe('a server with TLS', () => {
     expect(messages).toEqual([expect.stringContaining('--tls-optional')]);
   });
 
-  it('advertises https, and warns if it was told otherwise', async () => {
+  it('advertises an https URL, and warns if it was configured to advertise http', async () => {
     const codes: string[] = [];
     const tls = { read: () => forServer('n1') };
     const advertiseClients = 'http://db.example.com:7400';
@@ -163,7 +163,7 @@ describe('a server with TLS', () => {
     expect([server.clientUrl, codes]).toEqual(['https://db.example.com:7400', ['advertised_url']]);
   });
 
-  it('gets no unencrypted connection from a client with TLS, whatever the members advertise', async () => {
+  it('gets no unencrypted connection from a client that uses TLS, whatever URLs the members advertise', async () => {
     let plain = 0;
     const spy = createServer((socket) => void (plain++, socket.destroy()));
     await once(spy.listen(0, '127.0.0.1'), 'listening');
@@ -213,7 +213,7 @@ describe('a server with TLS', () => {
         await servers.get(id)?.stop();
         const server = await boot(id, { tls: { read, isOptional }, peerTls: { read, isOptional } });
         servers.set(id, server);
-        // It has a leader, so it can talk to the others.
+        // Once the node is ready, it has a leader, which shows that it can talk to the other nodes.
         await server.ready();
         if (isOptional) expect([200, 307, 503]).toContain(await put(server.clientUrl));
       }

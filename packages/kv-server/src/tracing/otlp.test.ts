@@ -21,13 +21,13 @@ it.each([
   ['/otlp/', '/otlp/v1/traces'],
   ['/v1/traces', '/v1/traces'],
   ['/otlp?token=a', '/otlp/v1/traces?token=a'],
-])('sends spans for the path "%s" of --trace-url to %s', async (given, expected) => {
+])('the exporter sends spans for the path "%s" in --trace-url to %s', async (given, expected) => {
   const fetched = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response('{}'));
   await send(`http://127.0.0.1:4318${given}`);
   expect((fetched.mock.calls[0]?.[0] as URL).href).toBe(`http://127.0.0.1:4318${expected}`);
 });
 
-it('keeps the query out of its errors, which are logged', async () => {
+it("the exporter keeps the URL's query string out of its errors, because they are logged", async () => {
   vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response('', { status: 401 }));
   await expect(send('http://127.0.0.1:4318?token=a')).rejects.toThrow('/v1/traces answers with status 401');
 });

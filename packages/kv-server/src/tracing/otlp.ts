@@ -1,13 +1,13 @@
 import { VERSION } from '../version.ts';
 
-/** A span that is over. */
+/** A span that has ended. */
 export interface SpanRecord {
   readonly traceId: string;
   readonly spanId: string;
-  /** Null for the first of its trace. */
+  /** Null for the root span of a trace. */
   readonly parentSpanId: string | null;
   readonly name: string;
-  /** Whether it stands for a request, and not for a part of one. */
+  /** Whether the span represents a whole request, rather than a part of a request. */
   readonly isServer: boolean;
   /** In milliseconds since 1970. */
   readonly beganAtMs: number;
@@ -51,7 +51,7 @@ function spanOf(span: SpanRecord): object {
   };
 }
 
-/** A double does not hold nanoseconds since 1970. */
+/** Formats a time as a string of nanoseconds, because a double cannot hold the nanoseconds since 1970 exactly. */
 function nanosOf(ms: number): string {
   return `${Math.round(ms * MICROS_PER_MS)}000`;
 }
@@ -64,12 +64,15 @@ const TIMEOUT_MS = 5_000;
 
 const TRACES_PATH = '/v1/traces';
 
-/** Sends to the collector whose base URL is `url`, such as http://collector:4318/otlp. Its URL for traces works too. */
+/**
+ * Returns a function that sends spans to a collector. `url` is the collector's base URL, such as
+ * http://collector:4318/otlp, or its full URL for traces.
+ */
 export function sendTo(url: string): (body: string) => Promise<void> {
   const target = new URL(url);
   const base = target.pathname.replace(/\/+$/, '');
   target.pathname = base.endsWith(TRACES_PATH) ? base : `${base}${TRACES_PATH}`;
-  // The query may hold a token.
+  // Leave the query string out of messages, because it may hold a token.
   const shown = `${target.origin}${target.pathname}`;
   return async (body) => {
     const headers = { 'content-type': 'application/json' };

@@ -68,7 +68,7 @@ function setUp(ratio: number) {
   return { ask, spans, entries, collector, warnings, machine, tracer, clock };
 }
 
-it('records a request below that of the client, and passes its trace context to the replicas in the log', async () => {
+it("the tracer records a request as a child of the client's span, and passes its trace context to the replicas through the log", async () => {
   const { ask, spans, entries, machine } = setUp(0);
   expect(ask()).toMatchObject([{ ok: true }, { ok: true }]);
   expect(machine.revision).toBe(2);
@@ -85,14 +85,14 @@ it('records a request below that of the client, and passes its trace context to 
   expect(entries.flatMap(tracesIn)).toEqual([{ traceId, spanId }]);
 });
 
-it('samples other requests at the configured ratio', async () => {
+it('the tracer samples requests that are not part of a trace at the configured ratio', async () => {
   const { ask, spans } = setUp(1);
   ask(undefined);
   expect(await spans()).toHaveLength(2);
   expect(tracesIn(put())).toEqual([]);
 });
 
-it('warns once that spans cannot be sent', async () => {
+it('the tracer warns only once that spans cannot be sent', async () => {
   const { ask, collector, warnings, tracer } = setUp(1);
   collector.isUp = false;
   for (let round = 0; round < 3; round++) {
@@ -110,6 +110,6 @@ it.each([
   ['00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01-more', undefined],
   ['00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01', { ...PARENT, spanId: 'b7ad6b7169203331' }],
   ['cc-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-03-more', PARENT],
-])('reads the header %j', (header, expected) => {
+])('traceIn handles the traceparent header %j', (header, expected) => {
   expect(traceIn(header)).toEqual(expected);
 });

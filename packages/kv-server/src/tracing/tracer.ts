@@ -111,7 +111,7 @@ export class Tracer {
     }
   }
 
-  /** `words` of 8 hexadecimal digits, not all of them 0. */
+  /** A random id that consists of `words` groups of 8 hexadecimal digits. It is never all zeros. */
   #id(words: number): string {
     const { random } = this.#options;
     const numbers = Array.from({ length: words }, () => random.uint32());

@@ -6,7 +6,7 @@ import type { Address } from '@seaworthy/replica/internal';
 export async function listenAt(server: Server, { host, port }: Address): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
-    // Without a host, Node.js binds `::` too, but takes `0.0.0.0` on a kernel without IPv6.
+    // Omit the host for `::`. Node.js then binds `::` anyway, but falls back to `0.0.0.0` on a kernel without IPv6.
     server.listen({ host: host === '::' ? undefined : host, port }, () => {
       server.off('error', reject);
       resolve();

@@ -5,11 +5,11 @@ import { residentBytes, usedBytes } from './used-bytes.ts';
 
 export interface MemoryReading extends CgroupUse {
   readonly residentBytes: number;
-  /** How full V8's heap is. It has a limit of its own, which is about half of a container's. */
+  /** How full V8's heap is. The heap has its own limit, which is about half of a container's memory limit. */
   readonly heapShare: number;
 }
 
-/** The port through which a node measures its memory. */
+/** The interface through which a node measures its memory. */
 export interface MemoryGauges {
   read(): MemoryReading;
   /** See {@link usedBytes}. */

@@ -6,7 +6,7 @@ const V1 = '40 36 0:36 ROOT /sys/fs/cgroup/memory rw,relatime shared:9 - cgroup 
 const V2 = '46 36 0:42 ROOT /sys/fs/cgroup rw,relatime - cgroup2 cgroup2 rw,nsdelegate';
 const NONE_OF_V1 = '9223372036854771712\n';
 
-/** `files` are named from `/sys/fs/cgroup/` on. */
+/** The names in `files` are relative to `/sys/fs/cgroup/`. */
 function filesOf(memberships: string, mount: string, root: string, files: Record<string, string>) {
   const all: Record<string, string> = {
     '/proc/self/cgroup': memberships,
@@ -19,7 +19,7 @@ function limitOf(...system: Parameters<typeof filesOf>): number | undefined {
   return new Cgroups(filesOf(...system), 4_096).readLimit();
 }
 
-it('finds the limit of a slice above the service, in version 2', () => {
+it('Cgroups finds the limit of a slice above the service, in cgroups version 2', () => {
   const files = { 'db.slice/memory.max': '512\n', 'db.slice/kv.service/memory.max': 'max\n' };
   expect(limitOf('0::/db.slice/kv.service\n', V2, '/', files)).toBe(512);
   expect(
@@ -28,7 +28,7 @@ it('finds the limit of a slice above the service, in version 2', () => {
   expect(limitOf('0::/other.slice\n', V2, '/', files)).toBe(Infinity);
 });
 
-it('finds the limit of a task above what a container has mounted, in version 1', () => {
+it('Cgroups finds the limit of a task above the cgroup that a container has mounted, in cgroups version 1', () => {
   const files = {
     'memory/memory.limit_in_bytes': NONE_OF_V1,
     'memory/memory.stat': 'rss 1\nhierarchical_memory_limit 512\n',
@@ -36,23 +36,23 @@ it('finds the limit of a task above what a container has mounted, in version 1',
   expect(limitOf('4:memory:/ecs/task/app\n0::/\n', V1, '/ecs/task/app', files)).toBe(512);
 });
 
-it('follows a cgroup below that of the container, and reads escaped names', () => {
+it("Cgroups finds the limit of a cgroup below the container's cgroup, and decodes escaped names", () => {
   const files = { 'memory.max': '512\n', 'service/memory.max': '400\n' };
   expect(limitOf('0::/my box/service\n', V2, '/my\\040box', files)).toBe(400);
   expect(limitOf('0::/elsewhere/service\n', V2, '/box', files)).toBe(512);
 });
 
-it('does not mistake a reservation for a limit', () => {
+it('Cgroups does not mistake a reservation for a limit', () => {
   const files = { 'memory/memory.limit_in_bytes': '512\n', 'memory/memory.soft_limit_in_bytes': '128\n' };
   expect(limitOf('4:memory:/\n', V1, '/', files)).toBe(512);
   expect(limitOf('0::/\n', V2, '/', { 'memory.max': '512\n', 'memory.low': '128\n' })).toBe(512);
 });
 
-it('reports no limit if no cgroup is mounted', () => {
+it('Cgroups reports no limit if no cgroup is mounted', () => {
   expect(new Cgroups(() => '', 4_096).readLimit()).toBeUndefined();
 });
 
-it('counts sockets and the other services of a slice, but no page cache, in version 2', () => {
+it('Cgroups counts the memory of sockets and of the other services in a slice, but not the page cache, in version 2', () => {
   const read = filesOf('0::/db.slice/kv.service\n', V2, '/', {
     'db.slice/memory.max': '512\n',
     'db.slice/memory.stat': 'anon 300\nfile 150\nsock 60\nshmem 2\nanon_thp 100\n',
@@ -62,7 +62,7 @@ it('counts sockets and the other services of a slice, but no page cache, in vers
   expect(new Cgroups(read, 512).readUse()).toEqual({ limitBytes: 512, freeBytes: Infinity, socketBytes: 0 });
 });
 
-it('counts the cgroups below a limit, in version 1', () => {
+it('Cgroups counts the memory of all cgroups below the limited cgroup, in version 1', () => {
   const read = filesOf('4:memory:/task/app\n', V1, '/', {
     'memory/task/memory.limit_in_bytes': '512\n',
     'memory/task/memory.stat':
@@ -75,7 +75,7 @@ it.each([
   [1, '4:memory:/\n', V1, 'memory/memory.limit_in_bytes', NONE_OF_V1],
   [2, '0::/\n', V2, 'memory.max', 'max\n'],
 ])(
-  'follows a limit of version %i, and keeps it while it cannot be read',
+  'Cgroups follows changes of a limit in version %i, and keeps the last limit while the file cannot be read',
   (_, memberships, mount, file, none) => {
     const files = { [file]: none, 'memory.stat': 'anon 100\n', 'memory/memory.stat': 'total_rss 100\n' };
     const cgroups = new Cgroups(filesOf(memberships, mount, '/', files), 4_096);

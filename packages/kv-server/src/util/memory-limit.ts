@@ -1,5 +1,5 @@
-// Node.js reads only the process's own cgroup. It also mistakes a soft limit of cgroups version 1, which is only a
-// reservation, for a limit.
+// This module reads cgroup limits itself, because Node.js reads only the process's own cgroup. Node.js also mistakes
+// the soft limit of cgroups version 1, which is only a reservation, for a real limit.
 import { totalmem } from 'node:os';
 import { posix } from 'node:path';
 
@@ -14,37 +14,46 @@ export function processCgroups(): Cgroups {
   return (ofProcess ??= new Cgroups(readOrNothing, totalmem()));
 }
 
-/** The memory that this process may use now, in bytes: the limit of its container or service, or else all of the machine. */
+/**
+ * The memory that this process may use now, in bytes. It is the limit of the process's container or service, or all of
+ * the machine's memory if there is no limit.
+ */
 export function availableMemory(): number {
   return Math.min(memoryLimit(), processCgroups().machineBytes);
 }
 
 let constrainedBytes: number | undefined;
 
-/** The present limit of the container or service of this process, in bytes. Without one it is more than any machine has. */
+/**
+ * The current memory limit of this process's container or service, in bytes. If there is no limit, the result is more
+ * than any machine has.
+ */
 export function memoryLimit(): number {
-  // Node.js is asked once, since it does not tell a failed read from a removed limit.
+  // Ask Node.js only once, because it does not distinguish a failed read from a removed limit.
   return processCgroups().readLimit() ?? (constrainedBytes ??= process.constrainedMemory() || Infinity);
 }
 
 export interface CgroupUse {
   /** The lowest limit. */
   readonly limitBytes: number;
-  /** The least memory that a cgroup has left below its limit. Other processes in it count, and its page cache does not. */
+  /**
+   * The smallest amount of memory that any of the cgroups has left below its limit. The memory of other processes in a
+   * cgroup counts as used, but the page cache does not.
+   */
   readonly freeBytes: number;
   /** The buffers of the sockets in this process's own cgroup. Only version 2 counts them against the limit. */
   readonly socketBytes: number;
 }
 
-/** The cgroup of a process and those above it, as far as they are mounted. */
+/** The cgroup of a process and its ancestor cgroups, as far as they are mounted. */
 export class Cgroups {
   readonly machineBytes: number;
   readonly #read: ReadFile;
   readonly #isVersion1: boolean;
-  /** The process's own comes last. */
+  /** The folders of the cgroups. The process's own cgroup comes last. */
   readonly #folders: readonly string[];
   readonly #lastTexts = new Map<string, string>();
-  /** One for each folder. */
+  /** The limit of each cgroup in `#folders`. */
   #limits: number[] = [];
 
   constructor(read: ReadFile, machineBytes: number) {
@@ -78,7 +87,7 @@ export class Cgroups {
     return Math.min(...this.#limits);
   }
 
-  /** Reads the present use, and compares it with the limits that were read last. */
+  /** Reads the current memory use, and compares it with the most recently read limits. */
   readUse(): CgroupUse {
     const limitBytes = Math.min(...this.#limits);
     let [freeBytes, socketBytes] = [Infinity, 0];
@@ -89,14 +98,17 @@ export class Cgroups {
       const sumOf = (lines: RegExp): number =>
         [...stat.matchAll(lines)].reduce((sum, [, bytes]) => sum + Number(bytes), 0);
       socketBytes = sumOf(/^sock (\d+)/gm);
-      // Version 1 has the sums over the cgroups below in lines of their own.
+      // In version 1, the totals that include descendant cgroups are in separate lines, with the prefix `total_`.
       const lines = stat.includes('total_rss') ? /^total_(?:rss|shmem) (\d+)/gm : /^(?:anon|shmem) (\d+)/gm;
       freeBytes = Math.min(freeBytes, limit - sumOf(lines) - socketBytes);
     }
     return { limitBytes, freeBytes, socketBytes };
   }
 
-  /** A read fails when the process is out of descriptors, which must not look like a removed limit. */
+  /**
+   * Reads a limit, or uses the file's previous contents if the read fails. A read fails when the process is out of file
+   * descriptors, and that must not look like a removed limit.
+   */
   #limitIn(path: string, pattern: RegExp): number {
     const text = this.#read(path) || (this.#lastTexts.get(path) ?? '');
     this.#lastTexts.set(path, text);

@@ -4,7 +4,7 @@ const FORM = /^[a-z][a-z0-9+.-]*:\/\/[^/?#@*\\\s]+\/?$/i;
 export function parseOrigin(text: string): string | undefined {
   if (text === '*') return text;
   if (!FORM.test(text) || !URL.canParse(text)) return undefined;
-  // `URL.origin` is "null" for the schemes of extensions and apps.
+  // Build the origin by hand, because `URL.origin` is "null" for the schemes of browser extensions and apps.
   const { protocol, host } = new URL(text);
   return `${protocol}//${host}`;
 }

@@ -18,7 +18,7 @@ function lineOf(at: number, queued: number, inode: number): string {
 
 // This test notices if Node.js stops keeping a socket's file descriptor in `_handle.fd`.
 it.runIf(process.platform === 'linux')(
-  "finds a socket's queue in a long table without blocking the event loop",
+  "readSendQueues finds a socket's queue in a long table without blocking the event loop",
   async () => {
     const server = createServer().listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -47,7 +47,7 @@ it.runIf(process.platform === 'linux')(
 );
 
 // This test notices if Node.js stops keeping the TCP socket below a TLS socket in `_parent`.
-it('resetConnection resets a TLS connection instead of closing it in order', async () => {
+it('resetConnection resets a TLS connection instead of closing it gracefully', async () => {
   const validity = { from: Date.now(), to: Date.now() + 86_400_000 };
   const authority = createAuthority('test', validity);
   const { certificate, key } = createCertificate({ name: 'n1', hosts: ['127.0.0.1'] }, validity, authority);

@@ -1,5 +1,6 @@
-// Node.js has no call for the length of a socket's send queue, nor for its limit. Linux shows the lengths only in a table
-// of all TCP sockets of the network namespace, which takes the kernel a few microseconds for each of them.
+// Node.js has no API for the length of a socket's send queue, or for its limit. Linux exposes the lengths only in a
+// table of all TCP sockets in the network namespace. Producing that table takes the kernel a few microseconds per
+// socket.
 import { fstatSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import type { Socket } from 'node:net';
@@ -8,7 +9,7 @@ import type { Socket } from 'node:net';
 export interface SendQueues {
   /** The bytes that the kernel holds for the peer of a socket. */
   readonly bytesOf: (socket: Socket) => number;
-  /** How many sockets the table had, those of other programs included. */
+  /** The number of sockets in the table, including the sockets of other programs. */
   readonly sockets: number;
 }
 
@@ -16,11 +17,12 @@ export interface SendQueues {
 export type ReadSendQueues = (done: (queues: SendQueues) => void) => void;
 
 const TABLES = ['/proc/self/net/tcp', '/proc/self/net/tcp6'];
-/** `tx_queue` and `inode` of a line. */
+/** Extracts `tx_queue` and `inode` from a line of the table. */
 const QUEUE = /^ *\d+: \S+ \S+ \S+ (?!0{8})(\w{8}):\S+(?: +\S+){4} +(\d+)/gm;
 /**
- * The kernel returns less than a page for each buffer, and ends a call at the first buffer that it cannot fill. With many small
- * buffers, one call of the thread pool returns as many lines as take about a millisecond to parse.
+ * The table is read into many small buffers. The kernel returns less than a page for each buffer, and ends a read at
+ * the first buffer that it cannot fill. With many small buffers, one read in the thread pool returns as many lines as
+ * can be parsed in about a millisecond.
  */
 const BUFFER_BYTES = 2_048;
 const BUFFERS = 128;

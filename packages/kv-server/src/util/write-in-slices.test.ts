@@ -35,7 +35,7 @@ function setUp(later: (done: (error?: Error) => void) => void) {
 it.each([
   ['at once', (done: () => void) => done()],
   ['later', (done: () => void) => void setImmediate(done)],
-])('passes on all bytes in order and in slices, to a socket that takes them %s', async (_, later) => {
+])('writeInSlices passes on all bytes in order and in slices, if the socket accepts them %s', async (_, later) => {
   const { stream, writes, progress } = setUp(later);
   const chunks = [randomBytes(350), 'short', '', 'ü€'.repeat(90), randomBytes(100), randomBytes(1)];
   for (const chunk of chunks) stream.write(chunk);
@@ -47,7 +47,7 @@ it.each([
 });
 
 // This test notices if a socket of Node.js stops writing through `_write` and `_writev`.
-it('splits single and batched writes to a real TCP socket into slices', async () => {
+it('writeInSlices splits both single and batched writes to a real TCP socket', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
@@ -71,13 +71,13 @@ it('splits single and batched writes to a real TCP socket into slices', async ()
   expect(slices.filter((bytes) => bytes > 0).sort((a, b) => a - b)).toEqual([50, 60, 100, 100, 100]);
 });
 
-it('fails the write at the first slice that fails', async () => {
+it('writeInSlices fails a write as soon as one of its slices fails', async () => {
   const { stream, writes } = setUp((done) => done(new Error('reset')));
   await expect(finished(stream.end(randomBytes(350)))).rejects.toThrow('reset');
   expect(writes).toHaveLength(1);
 });
 
-it('keeps no more for short writes that queue than it counts', async () => {
+it('writeInSlices retains no more memory for queued short writes than it reports', async () => {
   let resume: (() => void) | null = null;
   const { stream, overhead } = setUp((done) => (resume === null ? (resume = done) : setImmediate(done)));
   const before = await liveBytes();

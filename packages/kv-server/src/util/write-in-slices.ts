@@ -11,20 +11,24 @@ interface Chunk {
 
 /** The encoding that a stream passes along with a buffer. */
 const NO_ENCODING = 'buffer' as BufferEncoding;
-/** The size of the largest slabs. A view of more memory is a part of a long answer, which is counted as a whole. */
+/**
+ * The size of the largest slabs. A view into a larger buffer is part of a long answer, whose memory is counted as a
+ * whole.
+ */
 const SLAB_BYTES = 65_536;
-/** The objects of a write in a socket's queue, and those of its buffer. */
+/** The memory overhead of a queued write: the objects in the socket's queue, and the objects of the write's buffer. */
 const WRITE_BYTES = 384;
 
 /**
- * Makes `socket` pass at most `sliceBytes()` at a time to TLS or the kernel. Node.js would encrypt a whole write at once,
- * keep a buffer of that size for as long as the connection lasts, and report no progress before its end.
- * `onProgress` is called with the bytes that were taken, and with 0 when a write has to wait.
+ * Makes `socket` pass at most `sliceBytes()` at a time to TLS or the kernel. Otherwise, Node.js would encrypt a whole
+ * write at once, keep a buffer of that size for as long as the connection lasts, and report no progress until the write
+ * has ended. `onProgress` is called with the number of bytes that were accepted, and with 0 when a write has to wait.
  *
- * A write that queues behind another gets bytes of its own. Frames and their headers are cut from slabs that all
- * connections share, so each short write would keep a slab alive for as long as the client does not read.
+ * A write that is queued behind another write is copied. Frames and their headers are cut from slabs that all
+ * connections share, so each short write would otherwise keep a whole slab alive for as long as the client does not
+ * read.
  *
- * @returns a function that tells the memory of the queued writes beyond `socket.writableLength`
+ * @returns a function that reports how much memory the queued writes take in addition to `socket.writableLength`
  */
 export function writeInSlices(
   socket: Socket,
@@ -39,12 +43,13 @@ export function writeInSlices(
   const write = socket._write.bind(socket);
   const writeMany = socket._writev?.bind(socket);
   if (writeMany === undefined) return () => 0;
-  // A stream has one write in flight, so the common case of a single slice needs no closure.
+  // A stream has only one write in flight, so its state is kept here. The common case of a single slice then needs no
+  // closure.
   let done: Done | null = null;
   let length = 0;
-  /** What follows the slice in flight, in reverse order. */
+  /** The slices that follow the slice in flight, in reverse order. */
   let rest: Uint8Array[] = [];
-  /** The number of writes in the queue, and of those that have left it and are in flight. */
+  /** The number of writes in the queue, and the number of writes that have left the queue and are in flight. */
   let queued = 0;
   let inFlight = 0;
 

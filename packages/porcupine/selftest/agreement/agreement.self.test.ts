@@ -15,7 +15,7 @@ describe('every way of running the checker agrees with a brute-force check', () 
     const seeds = Array.from({ length: MANY }, (_, i) => i + 1);
     await compareMany(spec, seeds, tally);
     expect(tally.histories).toBe(HISTORIES);
-    // Both verdicts are well represented, in general and by each method.
+    // Both verdicts must be well represented, overall and for each method.
     expect(tally.valid / HISTORIES).toBeGreaterThan(0.4);
     expect(tally.valid / HISTORIES).toBeLessThan(0.85);
     const methods = new Set(['search', ...(spec.model.fastPaths ?? []).map(({ method }) => method)]);

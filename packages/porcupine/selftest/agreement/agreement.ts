@@ -8,23 +8,24 @@ import type { AnySpec } from './specs.ts';
 import { ways } from './ways.ts';
 import type { Finding, Way } from './ways.ts';
 
-/** What was compared for one model. */
+/** The counts of what was compared for one model. */
 export class Tally {
   histories = 0;
   valid = 0;
   /**
-   * The number of histories that are too long for the reference, so that the ways are only compared with each other.
+   * The number of histories that are too long for the reference. For these, the ways of running the checker are only
+   * compared with each other.
    */
   long = 0;
   explanations = 0;
   inferences = 0;
-  /** Verdicts, by the way through the checker. */
+  /** The number of verdicts for each way of running the checker. */
   readonly ways = new Map<string, number>();
-  /** Partitions that were decided by each method, as histories come. */
+  /** The number of valid and invalid partitions that each method decided. */
   readonly methods = new Map<string, { valid: number; invalid: number }>();
 }
 
-/** A history about which the checker and the reference differ. */
+/** The error for a history on which the checker and the reference disagree. */
 export class Disagreement extends Error {
   override readonly name = 'Disagreement';
   /** The way of running the checker that disagreed. */
@@ -42,7 +43,10 @@ export class Disagreement extends Error {
   }
 }
 
-/** How often explanations are compared too, which costs more than verdicts: once per `explainEvery` histories. */
+/**
+ * How often explanations are compared as well. That costs more than comparing verdicts, so it is done only once per
+ * `explainEvery` histories.
+ */
 export interface Effort {
   readonly explainEvery: number;
 }
@@ -82,8 +86,8 @@ function attempt(act: () => void): string | undefined {
 }
 
 /**
- * Generates the long history of a seed, and compares the verdicts of all ways that reach one. Any order that is found
- * is verified against the specification.
+ * Generates the long history of a seed, and compares the verdicts of all ways of running the checker that reach a
+ * verdict. Any order that is found is verified against the specification.
  *
  * @throws {Disagreement}
  */

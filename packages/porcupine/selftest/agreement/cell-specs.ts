@@ -45,7 +45,7 @@ function specOf(model: CellModel, name: string, functions: readonly F[]): Spec<H
     agrees: (answer, recorded) => agrees(answer, recorded),
     ask(draw, held): CellInput {
       const { rng, key, habit } = draw;
-      // Some clients swap most of the time, others never.
+      // Some clients use compare-and-set most of the time, and others never use it.
       const f = functions.includes('cas') && rng.chance(habit / 2) ? 'cas' : rng.pick(functions);
       if (f === 'read' || f === 'delete') return { f, key };
       const value = piece(draw, draw.fresh());

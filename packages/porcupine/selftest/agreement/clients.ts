@@ -16,7 +16,7 @@ interface Shape {
   /** How many operations may be open at once. */
   readonly processes: number;
   readonly keys: readonly (string | null)[];
-  /** How many values there are; 0: every value is written once. */
+  /** The number of distinct values. 0 means that every value is written only once. */
   readonly values: number;
   readonly habit: number;
   /** The chances that an outcome stays unknown, that an operation is refused, and that a result is replaced. */
@@ -30,7 +30,7 @@ interface Shape {
 const MOST = 8;
 
 function drawSmall(rng: Rng): Shape {
-  // If many operations are open at once, they have very many orders.
+  // Keep a crowded history shorter, because many concurrent operations have very many possible orders.
   const isCrowded = rng.chance(0.2);
   const operations = 1 + Math.max(rng.below(isCrowded ? MOST - 1 : MOST), rng.below(isCrowded ? 5 : MOST));
   return {
@@ -44,7 +44,7 @@ function drawSmall(rng: Rng): Shape {
   };
 }
 
-/** A history that needs more than one word of bits, with few wrong results. */
+/** The shape of a history that has more operations than a 32-bit mask can hold, and few wrong results. */
 function drawLong(rng: Rng): Shape {
   return {
     ...drawHabits(rng),
@@ -183,7 +183,7 @@ class Clients<S, I, O> {
     this.#idle.push(process);
   }
 
-  /** The client continues as a new process. */
+  /** Leaves the outcome of an operation unknown. Its client continues as a new process. */
   #crash(operation: Open<I, O>): void {
     this.#operations.push(this.#record(operation, undefined, Infinity));
     this.#close(operation);

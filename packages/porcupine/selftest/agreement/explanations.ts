@@ -8,7 +8,7 @@ import type { RandomHistory } from './clients.ts';
 import { isPossible, verifyOrder } from './reference.ts';
 import type { Spec } from './spec.ts';
 
-/** What was verified by brute force. */
+/** The numbers of explanations and inferences that were verified by brute force. */
 export interface Explained {
   readonly explanations: number;
   readonly inferences: number;
@@ -53,8 +53,8 @@ function verifyExplanation<S, I, O>(spec: Spec<S, I, O>, partition: PartitionRes
 }
 
 /**
- * Verifies that the other operations cannot make the core legal, if their reads are dropped and their writes are
- * optional.
+ * Verifies that the core of an explanation cannot be ordered even with the help of the other operations, when the other
+ * reads are dropped and the other writes are optional.
  */
 function verifyCore<S, I, O>(
   spec: Spec<S, I, O>,

@@ -12,7 +12,7 @@ const USAGE = `Holds every way through the checker against every order there is,
   --explain-every N   compare explanations and inferences, too, of every Nth history (default 10)
 `;
 
-/** One long history is decided in all ways per this many small ones. */
+/** For every this many small histories, one long history is checked in all ways. */
 const LONG = 50;
 /** How many histories are combined into one with many keys. */
 const MANY = 500;
@@ -40,7 +40,7 @@ function numberOf(name: 'histories' | 'from' | 'seed' | 'explain-every'): number
   return number;
 }
 
-/** @returns how many histories the checker and the reference differ about. */
+/** @returns the number of histories on which the checker and the reference disagree. */
 async function compareAll(spec: AnySpec, first: number, count: number, tally: Tally): Promise<number> {
   const effort = { explainEvery: flags.seed === undefined ? numberOf('explain-every') : 1 };
   let disagreements = 0;

@@ -12,7 +12,7 @@ import type { AnySpec } from './specs.ts';
 type AnyOperation = Operation<{ readonly key: unknown }, unknown>;
 type AnyHistory = RandomHistory<{ readonly key: unknown }, unknown>;
 
-/** Ids of one small history within a large one. */
+/** The number of operation ids that are reserved for each small history within the combined history. */
 const IDS = 64;
 
 interface ManyWay {
@@ -25,7 +25,7 @@ interface ManyWay {
 
 const all = { explain: false, stopOnInvalid: false } as const;
 
-/** Ways that only differ where there are many partitions. */
+/** The ways of running the checker that behave differently only if there are many partitions. */
 const manyWays: readonly ManyWay[] = [
   {
     name: 'many at once, in turns',

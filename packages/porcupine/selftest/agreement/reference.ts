@@ -3,27 +3,30 @@ import type { Spec } from './spec.ts';
 
 export interface Question<I, O> {
   readonly operations: readonly Operation<I, O>[];
-  /** Ids of completed operations that need not take effect, but if so while they are open. */
+  /**
+   * The ids of completed operations that need not take effect. If such an operation does take effect, it must do so
+   * while it is open.
+   */
   readonly free?: ReadonlySet<number>;
-  /** The id of an operation that must change the state, before or at that time. */
+  /** An operation that must change the state, no later than the time `until`. */
   readonly mustAct?: { readonly id: number; readonly until: number };
 }
 
 /**
- * Tries every order of the operations and every subset of those that need not take effect, all keys at once: no
- * partitions, no memory, no reductions, no model.
+ * Tries every order of the operations, and every subset of the operations that need not take effect, for all keys at
+ * once. It uses no partitions, no memoization, no reductions, and none of the checker's models.
  */
 export function isPossible<S, I, O>(spec: Spec<S, I, O>, question: Question<I, O>): boolean {
   return new Reference(spec, question).find();
 }
 
-/** Sets of operations are bits of a number. */
+/** The brute-force search. It represents sets of operations as bit masks. */
 class Reference<S, I, O> {
   readonly #spec: Spec<S, I, O>;
   readonly #operations: readonly Operation<I, O>[];
   readonly #keys: readonly number[];
   readonly #states: S[];
-  /** What must take effect. */
+  /** The operations that must take effect. */
   readonly #needed: number;
   /** For each operation, the operations that must come before it. */
   readonly #before: readonly number[];

@@ -7,11 +7,15 @@ export interface Draw {
   readonly rng: Rng;
   readonly key: string | null;
   readonly process: number;
-  /** A number from 0 to 1 that is the same for a whole history: clients have habits. */
+  /**
+   * A number from 0 to 1 that is the same for a whole history. It biases the clients' choices throughout that history.
+   */
   readonly habit: number;
-  /** Something to write: in some histories always another number, in others one of a few. */
+  /**
+   * Returns a value to write. In some histories it is always a new number, and in others it is one of a few numbers.
+   */
   readonly fresh: () => number;
-  /** Something that may have been written. */
+  /** Returns a value that may have been written. */
   readonly seen: () => number;
 }
 
@@ -20,9 +24,9 @@ export interface Draw {
  * model that it is compared with. States are never mutated.
  */
 export interface Spec<S, I, O> {
-  /** The name of the model, and of what is special about its clients. */
+  /** The name of the model, together with anything that is special about its clients. */
   readonly name: string;
-  // The checker keeps states of its own.
+  // The model's state type is unrelated to `S`, because the checker keeps its own states.
   // eslint-disable-next-line @typescript-eslint/no-explicit-any
   readonly model: Model<any, I, O>;
   readonly initial: S;
@@ -30,11 +34,11 @@ export interface Spec<S, I, O> {
   apply(state: S, input: I): readonly [after: S, answer: O];
   /** Whether a client that received `answer` may have recorded `recorded`. */
   agrees(answer: O, recorded: O): boolean;
-  /** What a client asks of the object in that state. */
+  /** Chooses a client's next request to an object in this state. */
   ask(draw: Draw, state: S): I;
-  /** What a client records of the answer. */
+  /** The part of the answer that a client records. */
   record(answer: O, rng: Rng): O;
-  /** A false result, which may be right by chance. */
+  /** A made-up result, which may happen to be correct. */
   lie(draw: Draw, input: I, recorded: O): O;
 }
 

@@ -54,7 +54,7 @@ const setSpec: Spec<readonly Value[], SetInput, SetOutput> = {
   },
   ask({ rng, key, habit, fresh, seen }) {
     if (habit < 0.5 && rng.chance(0.4)) return { f: 'read', key };
-    // Some clients only add, and always something new; others all look at the same value.
+    // Some clients only add values, and always new values. Other clients all use the same value.
     if (habit < 0.25) return { f: 'add', key, value: fresh() };
     const f = rng.pick(['add', 'add', 'remove', 'contains'] as const);
     if (f === 'add') return { f, key, value: rng.chance(0.8) ? fresh() : seen() };
@@ -65,7 +65,7 @@ const setSpec: Spec<readonly Value[], SetInput, SetOutput> = {
     if (input.f !== 'read') return recorded !== true;
     const { rng, seen } = draw;
     const values = recorded as readonly Value[];
-    // What was there before what is there now is lost.
+    // Simulate the loss of the oldest value.
     if (rng.chance(0.3)) return values.slice(1);
     if (rng.chance(0.4)) return spoilList(values, draw);
     return Array.from({ length: 1 + rng.below(2) }, seen);
@@ -148,7 +148,7 @@ const listSpec: Spec<readonly Value[], ListInput, ListOutput> = {
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnySpec = Spec<any, any, any>;
 
-/** Every built-in model, and what its clients do. */
+/** The specifications of all built-in models, including how their clients behave. */
 export const specs: readonly AnySpec[] = [
   ...cellSpecs,
   counterSpec,

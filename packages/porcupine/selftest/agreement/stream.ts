@@ -10,7 +10,7 @@ import type { RandomHistory } from './clients.ts';
 
 type Keyed = { readonly key: CellKey };
 
-/** Events that hold inputs and outputs as they are. */
+/** A codec for events that hold the inputs and outputs unchanged. */
 const codec: HistoryCodec<never, never> = {
   readInput: ({ fields }) => fields['input'] as never,
   readOutput: (_input, { fields }) => fields['output'] as never,

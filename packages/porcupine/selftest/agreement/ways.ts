@@ -15,16 +15,16 @@ export type Finding<I, O> =
 /** One way of running the checker. */
 export interface Way {
   readonly name: string;
-  /** Whether it may end without a verdict, for lack of memory or time. */
+  /** Whether this way may end without a verdict, for lack of memory or time. */
   readonly mayGiveUp?: true;
-  /** Whether it takes too long for a history that is not small. */
+  /** Whether this way is too slow for any history that is not small. */
   readonly isSlow?: true;
-  /** Whether it is the same as another for this model. */
+  /** Whether this way would only duplicate another way for the given model. */
   isPointless?(model: Model<unknown, unknown, unknown>): boolean;
   decide<S, I, O>(model: Model<S, I, O>, history: RandomHistory<I, O>): Finding<I, O>;
 }
 
-/** Enough for any small history, and for some time with a long one. */
+/** The memory limit. It is enough for any small history, and lets the search of a long history run for a while. */
 const MEMORY = 4 * 1024 * 1024;
 
 const verdictOnly = { explain: false, memoryLimit: MEMORY } as const;
@@ -101,7 +101,9 @@ function clock(): () => number {
   return () => time++;
 }
 
-/** Wraps the states in objects that only `equal` can distinguish, because most have the same hash. */
+/**
+ * Wraps the model's states in objects. Most of these objects have the same hash, so only `equal` can distinguish them.
+ */
 function boxed<S, I, O>(model: Model<S, I, O>): Model<{ readonly state: S }, I, O> {
   const isSame = model.equal?.bind(model) ?? Object.is;
   return {

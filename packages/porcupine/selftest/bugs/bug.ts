@@ -1,6 +1,6 @@
 /** A change of one source file. `find` must occur in it exactly once. */
 export interface Edit {
-  /** Below `src/`. */
+  /** The path of the file, relative to `src/`. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;

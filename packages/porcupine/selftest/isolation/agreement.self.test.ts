@@ -27,7 +27,7 @@ describe.each(TRANSACTION_MODELS)('the isolation checker on %s', (model) => {
     );
   });
 
-  it("reports no violation of a simulated database's own level", () => {
+  it('reports no violation of the isolation level at which a simulated database runs', () => {
     for (let seed = 1; seed <= 2 * ISOLATION_LEVELS.length; seed++)
       compareWithDatabase(mediumHistory(model, seed, MEDIUM_SIZE));
   });

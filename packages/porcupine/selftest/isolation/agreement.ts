@@ -11,17 +11,20 @@ import { Reference } from './reference.ts';
 
 /** The results for the histories of one model at one level. */
 export interface Counts {
-  /** No execution exists. */
+  /** The number of histories for which no execution exists at this level. */
   invalid: number;
-  /** Of those: the checker found no violation. */
+  /** The number of invalid histories in which the checker found no violation. */
   missed: number;
-  /** An execution exists. */
+  /** The number of histories for which an execution exists at this level. */
   valid: number;
-  /** Of those: the checker did not prove it. */
+  /** The number of valid histories that the checker did not prove valid. */
   unproved: number;
 }
 
-/** What was compared for one model. Levels that a history lacks the facts for are not counted. */
+/**
+ * The counts of what was compared for one model. A history is not counted at a level if it lacks the information that
+ * the level needs.
+ */
 export class Tally {
   histories = 0;
   readonly levels = new Map(
@@ -33,7 +36,7 @@ export class Tally {
   readonly anomalies = new Set<Anomaly['type']>();
 }
 
-/** A history about which the checker is wrong. */
+/** The error for a history for which the checker's result is wrong. */
 export class Disagreement extends Error {
   override readonly name = 'Disagreement';
   readonly what: string;
@@ -93,11 +96,17 @@ export function compareWithDatabase(history: SeededHistory): void {
   judge(history, (level) => satisfies !== undefined && impliesLevel(satisfies, level));
 }
 
-/** By {@link Order}: the share of histories that may be missed, or not proved. A few more may be by chance. */
+/**
+ * For each {@link Order}, the share of histories in which the checker may miss a violation or fail to prove validity.
+ * `BY_CHANCE` more histories are tolerated as random variation.
+ */
 const LEFT_OPEN = { 'list-append': [0.003, 0.001, 0.001], 'rw-register': [0.025, 0.008, 0.003] } as const;
 const BY_CHANCE = 5;
 
-/** Names a level from snapshot isolation up at which the checker leaves more open than it is known to. */
+/**
+ * Looks for a level, at snapshot isolation or above, at which the checker leaves more histories undecided than
+ * `LEFT_OPEN` allows. Returns a description of the first such level.
+ */
 export function excessOf(model: TransactionModel, { levels }: Tally): string | undefined {
   for (const [level, { invalid, missed, valid, unproved }] of levels) {
     if (!impliesLevel(level, 'snapshot-isolation')) continue;
@@ -108,7 +117,10 @@ export function excessOf(model: TransactionModel, { levels }: Tally): string | u
   return undefined;
 }
 
-/** The checker's result, once it is known to be consistent and to accuse no level that is known to hold. */
+/**
+ * Returns the checker's result, after verifying that the result is consistent and reports no violation of a level that
+ * is known to hold.
+ */
 function judge(history: SeededHistory, holds: (level: IsolationLevel) => boolean): IsolationResult {
   const result = check(history, history.seed * 7);
   const complaint = faultOfLevels(history, result, holds) ?? faultOfAnomalies(result, holds);

@@ -4,15 +4,15 @@ import type { TransactionModel } from '../../src/isolation/transaction.ts';
 import type { Rng } from '../../src/rng.test.support.ts';
 import type { Recorded, RecordedStep } from './recorded.ts';
 
-/** How likely each fault is, for one transaction. A database without faults keeps to its level. */
+/** The probability of each fault for one transaction. A database without faults satisfies its isolation level. */
 export interface Faults {
-  /** It commits despite a conflict. */
+  /** The transaction commits despite a conflict. */
   readonly unchecked?: number;
-  /** Its snapshot ignores the session and real time. */
+  /** The transaction's snapshot ignores its session and real time. */
   readonly stale?: number;
-  /** A write of it is dropped at the commit. */
+  /** One of the transaction's writes is dropped at the commit. */
   readonly lost?: number;
-  /** It commits, and is reported to have failed. */
+  /** The transaction commits, but is reported to have failed. */
   readonly misreported?: number;
 }
 
@@ -24,7 +24,7 @@ export interface DatabaseOptions {
   readonly faults: Faults;
 }
 
-/** The state of a key after a commit: the first `end` of the values that were written to it. */
+/** The state of a key after a commit. It consists of the first `end` values that were written to the key. */
 interface Version {
   readonly commit: number;
   readonly end: number;
@@ -44,12 +44,12 @@ interface Snapshot {
 /** A transaction inside the database. */
 export interface Running {
   readonly transaction: Recorded;
-  /** How many of its steps are done. */
+  /** The number of the transaction's steps that are done. */
   done: number;
   readonly snapshot: Snapshot;
-  /** The commits that it read from, and the last one of its session. */
+  /** The commits that the transaction read from, and the last commit of its session. */
   readonly dependencies: number[];
-  /** It may only commit while these are the latest versions. */
+  /** The transaction may commit only while these versions are still the latest. */
   readonly expected: { readonly key: Key; readonly version: Version }[];
   readonly lag: number;
 }
@@ -112,7 +112,7 @@ export class Database {
     const isDirty = level.base === Base.readUncommitted && pending(running, step.key).length === 0;
     const writer = isDirty ? this.#rng.pick(this.running) : running;
     const uncommitted = pending(writer, step.key);
-    // Appends that were seen on top of a version have to stay there.
+    // If uncommitted appends were read on top of a version, their writer must commit on top of that same version.
     if (isList && uncommitted.length > 0) writer.expected.push({ key, version });
     if (isList || uncommitted.length === 0) running.dependencies.push(version.commit);
     const values = [...key.values.slice(0, version.end), ...uncommitted];
@@ -160,7 +160,7 @@ function visible({ versions }: Key, { latest, hidden }: Snapshot): Version {
   return versions.findLast(({ commit }) => commit <= latest && !hidden.includes(commit))!;
 }
 
-/** What the transaction has written to the key so far. */
+/** The values that the transaction has written to the key so far. */
 function pending({ transaction, done }: Running, key: number): number[] {
   const values: number[] = [];
   for (const [at, step] of transaction.steps.entries())

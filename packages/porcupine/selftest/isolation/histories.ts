@@ -10,7 +10,7 @@ import type { Recorded, RecordedHistory } from './recorded.ts';
 import { Reference } from './reference.ts';
 import { simulateAll } from './simulate.ts';
 
-/** A history, and the level that it is sure to satisfy if a database without faults gave it. */
+/** A history and, if a database without faults produced it, the isolation level that it is sure to satisfy. */
 export interface SeededHistory extends RecordedHistory {
   readonly seed: number;
   readonly satisfies: IsolationLevel | undefined;
@@ -23,7 +23,7 @@ export function smallHistory(model: TransactionModel, seed: number): SeededHisto
   const rng = new Rng(Math.imul(seed, 0x9e3779b1) + TRANSACTION_MODELS.indexOf(model));
   for (;;) {
     const history = drawSmall(model, seed, rng);
-    // Most random histories are valid at every level, and those test the least.
+    // Discard most of the histories that are valid at every level. They are the majority, and they test the least.
     if (rng.chance(0.2) || !new Reference(history).allows('strict-serializable')) return history;
   }
 }
@@ -58,7 +58,10 @@ function drawSmall(model: TransactionModel, seed: number, rng: Rng): SeededHisto
   return { seed, model, transactions, detail, hasCommitOrder: rng.chance(0.25), satisfies };
 }
 
-/** A history of about `size` transactions from a database, which has a fault now and then. Levels take turns. */
+/**
+ * A history of about `size` transactions from a simulated database, which sometimes has a fault. Successive seeds cycle
+ * through the isolation levels.
+ */
 export function mediumHistory(model: TransactionModel, seed: number, size: number): SeededHistory {
   const rng = new Rng(Math.imul(seed, 0x85ebca6b) + TRANSACTION_MODELS.indexOf(model));
   const level = ISOLATION_LEVELS[seed % ISOLATION_LEVELS.length]!;
@@ -79,7 +82,7 @@ export function mediumHistory(model: TransactionModel, seed: number, size: numbe
     hasFinalReads: rng.chance(0.5),
   };
   const transactions = simulateAll(simulation, rng);
-  // A coarse clock gives several commits one number.
+  // A coarse clock gives several commits the same number.
   const tick = rng.pick([1, 1, 10]);
   for (const each of transactions)
     if (each.commit !== undefined) each.commit = Math.floor(each.commit / tick);

@@ -8,7 +8,7 @@ const USAGE = `Holds the isolation checker against exhaustive search, over rando
   --from SEED     the first seed of each model (default 1)
 `;
 
-/** A simulated database gives one history of 100 to 2,000 transactions per this many small ones. */
+/** For every this many small histories, a simulated database produces one history of 100 to 2,000 transactions. */
 const MEDIUM = 500;
 /** The maximum number of disagreements of a model that are printed with their history. */
 const SHOWN = 5;

@@ -15,7 +15,7 @@ export function mutate(model: TransactionModel, transactions: readonly Recorded[
     case 1:
       return moveSession(transactions, transaction.process, rng);
     case 2:
-      // Two transactions may get the same number, and one may have none.
+      // Two transactions may get the same commit number, and a transaction may have no commit number.
       if (rng.chance(0.3)) delete transaction.commit;
       else transaction.commit = rng.below(transactions.length + 1);
       return;

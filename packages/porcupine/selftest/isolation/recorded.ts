@@ -1,10 +1,10 @@
 import type { TransactionModel } from '../../src/isolation/transaction.ts';
 
-/** A step of a generated transaction. A read of a register that found something has one value. */
+/** A step of a generated transaction. If a read of a register found a value, `values` holds exactly that value. */
 export interface RecordedStep {
   readonly isWrite: boolean;
   readonly key: number;
-  /** The value that is written, or what was read. */
+  /** The value that was written, or the values that were read. */
   values: number[];
 }
 
@@ -13,10 +13,10 @@ export interface Recorded {
   process: number;
   outcome: 'ok' | 'fail' | 'info';
   call: number;
-  /** `Infinity` if it never completed. */
+  /** `Infinity` if the transaction never completed. */
   return: number;
   readonly steps: RecordedStep[];
-  /** Its place in the commit order that the database reports. */
+  /** The transaction's position in the commit order that the database reports. */
   commit?: number;
 }
 
@@ -24,12 +24,15 @@ export interface Recorded {
 export interface RecordedHistory {
   readonly model: TransactionModel;
   readonly transactions: readonly Recorded[];
-  /** What the events tell. Invocations come with processes, which pair them with their completions. */
+  /**
+   * How much detail the events contain. Invocations always include processes, which are needed to pair them with their
+   * completions.
+   */
   readonly detail: 'invocations' | 'processes' | 'completions';
   readonly hasCommitOrder: boolean;
 }
 
-/** What keys, values and processes are called in the events. */
+/** The names under which keys, values and processes appear in the events. */
 export interface Names {
   key(key: number): number | string;
   value(value: number, key: number): number | string;
@@ -57,7 +60,7 @@ export function eventOf(
   const value = steps.map(({ isWrite, key, values }) => {
     const named = values.map((value) => names.value(value, key));
     if (isWrite) return [isList ? 'append' : 'w', names.key(key), named[0]];
-    // An empty list is written in both ways.
+    // An empty list is recorded as nil by some processes, and as an empty array by others.
     const isNil = type !== 'ok' || (named.length === 0 && (!isList || process % 2 === 0));
     return ['r', names.key(key), isNil ? null : isList ? named : named[0]];
   });

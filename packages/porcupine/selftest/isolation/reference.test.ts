@@ -7,8 +7,9 @@ import type { Recorded } from './recorded.ts';
 import { Reference } from './reference.ts';
 
 /**
- * Transactions such as `rx wy1`: a read of `x` that found nothing, then a write of 1 to `y`. All overlap, unless `;`
- * (the same session) or `>` (another one) says that the last follows the others. `?` marks `info`, `!` marks `fail`.
+ * Parses transactions in shorthand. For example, `rx wy1` is a read of `x` that found nothing, followed by a write of 1
+ * to `y`. Transactions that are separated by `|` overlap. With `;` or `>`, the last transaction follows the others, in
+ * the same session for `;` and in another session for `>`. `?` marks the outcome `info`, and `!` marks `fail`.
  */
 function transactionsOf(text: string): Recorded[] {
   const parts = text.split(/[|;>]/);
@@ -51,13 +52,13 @@ const TEXTBOOK: readonly (readonly [string, string, readonly IsolationLevel[]])[
 ];
 
 describe.each(TRANSACTION_MODELS)('exhaustive search of %s', (model) => {
-  it.each(TEXTBOOK)('knows the strongest levels that allow %s', (_name, text, strongest) => {
+  it.each(TEXTBOOK)('finds the strongest levels that allow %s', (_name, text, strongest) => {
     const transactions = transactionsOf(text);
     const reference = new Reference({ model, transactions, detail: 'invocations', hasCommitOrder: false });
     expect(strongestOf([...reference.levels()])).toEqual(strongest);
   });
 
-  it('finds the order of the levels, which it otherwise relies on', () => {
+  it('confirms the implications between levels, which it otherwise uses to skip searches', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const reference = new Reference(smallHistory(model, seed));
       expect(ISOLATION_LEVELS.filter((level) => reference.allows(level))).toEqual([...reference.levels()]);

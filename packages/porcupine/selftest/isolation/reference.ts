@@ -2,43 +2,47 @@ import { Base, impliesLevel, ISOLATION_LEVELS, Order, partsOf } from '../../src/
 import type { IsolationLevel, Level } from '../../src/isolation/levels.ts';
 import type { Recorded, RecordedHistory } from './recorded.ts';
 
-// The meaning of the levels, by trying every execution: a choice of the `info` transactions that committed, and a
-// commit order. Nothing here knows of dependencies or cycles. Sets of transactions are bit masks, and the state of a
-// key is a text such as "1,2,", so that a prefix of a list is a prefix of its text.
+// This reference defines the isolation levels by trying every execution. An execution is a choice of which `info`
+// transactions committed, together with a commit order. Nothing here uses dependencies or cycles. Sets of transactions
+// are bit masks. The state of a key is a string such as "1,2,", so that a prefix of a list corresponds to a prefix of
+// its string.
 
 interface Read {
   readonly key: number;
   readonly values: readonly number[];
-  /** The state that it found under its transaction's own writes; none for a register that was overwritten. */
+  /**
+   * The state that the read found, without its transaction's own writes. Undefined for a register that the transaction
+   * had already overwritten.
+   */
   readonly found: string | undefined;
 }
 
 interface Facts {
   readonly outcome: Recorded['outcome'];
   readonly reads: readonly Read[];
-  /** By key: all its appends, or its last write. */
+  /** For each key, all of the transaction's appends, or its last write. */
   readonly writes: ReadonlyMap<number, string>;
-  /** By {@link Order}: the transactions that it follows. */
+  /** For each {@link Order}, the transactions that this transaction must follow. */
   readonly follows: readonly [number, number, number];
-  /** The writers of its keys that the database reports to have committed earlier. */
+  /** The transactions that write the same keys and that, according to the database, committed earlier. */
   readonly reportedEarlier: number;
 }
 
 /** A transaction in the commit order. */
 interface Commit {
   readonly transaction: number;
-  /** By key: the state after it. */
+  /** The state of each key after this commit. */
   readonly state: readonly string[];
-  /** The transactions that reach it by reads and sessions. */
+  /** The transactions that causally precede this transaction, through reads and sessions. */
   readonly causes: number;
 }
 
-/** Decides whether an execution at a level gives a small history. */
+/** Decides whether any execution at a given level can produce a small history. */
 export class Reference {
   readonly #history: RecordedHistory;
   readonly #isList: boolean;
   readonly #facts: Facts[];
-  /** By key and value: the transaction that tried to write it. */
+  /** For each key and value, the transaction that tried to write that value. */
   readonly #writers: number[][] = [];
   /** Whether a read is wrong at every level. */
   #hasImpossibleRead = false;
@@ -107,7 +111,8 @@ export class Reference {
   }
 
   /**
-   * Returns the transaction's causes, as far as the level needs them, if the level lets it commit next with its reads.
+   * Checks whether the level allows the transaction to commit next, given its reads. If so, returns the transactions
+   * that causally precede it, as far as the level needs them. Returns undefined otherwise.
    */
   #readsIn(order: readonly Commit[], facts: Facts, level: Level): number | undefined {
     if (level.base === Base.readUncommitted) return 0;
@@ -133,7 +138,10 @@ export class Reference {
     return missesCause ? undefined : causes;
   }
 
-  /** Moves the begin back from the commit, past every transaction that may overlap with this one. */
+  /**
+   * Whether some snapshot explains all of the transaction's reads. The search moves the transaction's start back from
+   * its commit, past every transaction that is allowed to overlap with it.
+   */
   #hasSnapshot(order: readonly Commit[], { reads, writes, follows }: Facts, level: Level): boolean {
     for (let at = order.length - 1; ; at--) {
       const { transaction, state } = order[at]!;

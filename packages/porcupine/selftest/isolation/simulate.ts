@@ -6,7 +6,7 @@ import { Workload } from './workload.ts';
 import type { WorkloadOptions } from './workload.ts';
 
 export interface Simulation extends DatabaseOptions, WorkloadOptions {
-  /** How many there are before the final reads. */
+  /** The number of transactions before the final reads. */
   readonly transactions: number;
   readonly sessions: number;
   /** How many transactions the database executes at a time; the others wait. */
@@ -18,7 +18,7 @@ export interface Simulation extends DatabaseOptions, WorkloadOptions {
 
 interface Session {
   process: number;
-  /** The commit of its last `ok` transaction, or 0. */
+  /** The commit of the session's last `ok` transaction, or 0. */
   previous: number;
   open?: { readonly transaction: Recorded; readonly timesOut: boolean; hasBegun: boolean } | undefined;
 }
@@ -29,7 +29,7 @@ export interface SimulatedEvent {
   readonly transaction: Recorded;
 }
 
-/** Runs clients against a simulated database, and yields what they record. */
+/** Runs clients against a simulated database, and yields the events that they record. */
 export function* simulate(simulation: Simulation, rng: Rng): Generator<SimulatedEvent, void> {
   const database = new Database(simulation, rng);
   const workload = new Workload(simulation, rng);

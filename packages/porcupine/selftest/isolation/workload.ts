@@ -2,15 +2,18 @@ import type { Rng } from '../../src/rng.test.support.ts';
 import type { RecordedStep } from './recorded.ts';
 
 export interface WorkloadOptions {
-  /** How many keys are in use at a time. The first are chosen more often. */
+  /** The number of keys that are in use at a time. Keys earlier in the list are chosen more often. */
   readonly keys: number;
-  /** The most steps of a transaction. */
+  /** The maximum number of steps in a transaction. */
   readonly steps: number;
   /** A key is retired after this many writes. */
   readonly writesPerKey: number;
 }
 
-/** Draws the steps of transactions. Each key is written 1, 2, 3 and so on, so keys share their values. */
+/**
+ * Generates the steps of transactions at random. Each key is written with the values 1, 2, 3 and so on, so different
+ * keys have the same values.
+ */
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #rng: Rng;

@@ -44,7 +44,7 @@ describe('porcupine check', () => {
     ]);
   });
 
-  it.each(['fail', 'info'] as const)('gives no verdict where every operation ended as %s', async (type) => {
+  it.each(['fail', 'info'] as const)('gives no verdict if every operation ended as %s', async (type) => {
     const lost = [event(0, 'invoke', 'write', 1), event(0, type, 'write', 1)];
     const args = ['check', 'h', '--model', 'register'];
     const { code, out } = await run(args, lost.join('\n'));

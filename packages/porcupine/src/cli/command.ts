@@ -11,7 +11,7 @@ import type { ModelFlags, TransactionCheck } from '../transaction-command/choose
 
 const MODELS = MODEL_NAMES.join(', ');
 
-/** For the parser and the help. */
+/** The options, as used by both the parser and the help text. */
 const OPTIONS = {
   model: {
     type: 'string',
@@ -119,7 +119,7 @@ export interface CheckCommand {
   readonly model: string;
   /** Undefined if the command checks linearizability. */
   readonly transactions: TransactionCheck | undefined;
-  /** Those of `--time-limit`, `--memory-limit` and `--workers` that were given. */
+  /** The flags among `--time-limit`, `--memory-limit` and `--workers` that were given. */
   readonly givenLimits: readonly string[];
   readonly format: HistoryFormat | undefined;
   readonly encoding: string | undefined;
@@ -131,9 +131,9 @@ export interface CheckCommand {
   /** Whether the JSON output includes complete orders. */
   readonly orders: boolean;
   readonly workers: number;
-  /** Seconds. */
+  /** The time limit in seconds. */
   readonly timeLimit: number | undefined;
-  /** Megabytes. */
+  /** The memory limit in megabytes. */
   readonly memoryLimit: number | undefined;
 }
 
@@ -199,7 +199,8 @@ function parse(args: readonly string[]) {
 }
 
 /**
- * Finds an unknown option, as the user typed it. Node's own message would advise passing it as a positional argument.
+ * Finds an unknown option, and returns it as the user typed it. This replaces Node's own error message, which would
+ * advise passing the option as a positional argument.
  */
 function findUnknownOption(args: readonly string[]): string | undefined {
   const { tokens } = parseArgs({ args: [...args], options: OPTIONS, strict: false, tokens: true });

@@ -22,12 +22,12 @@ const EXIT_CRASH = 255;
 
 /** The command's access to files, the terminal and signals. */
 export interface Io {
-  /** The bytes of a file; of the standard input for `-`. Throws once `signal` is aborted. */
+  /** Reads the bytes of a file, or of the standard input if the path is `-`. Throws once `signal` is aborted. */
   readonly read: (path: string) => AsyncIterable<Uint8Array>;
   readonly writeFile: (path: string, text: string) => Promise<void>;
   readonly out: (text: string) => void;
   readonly err: (text: string) => void;
-  /** The width of the terminal that `err` goes to; `undefined` when it goes elsewhere. */
+  /** The width of the terminal that `err` writes to, or `undefined` if `err` does not write to a terminal. */
   readonly columns: number | undefined;
   /** Aborted when the user presses Ctrl-C. */
   readonly signal: AbortSignal;

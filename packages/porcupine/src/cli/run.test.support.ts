@@ -6,7 +6,7 @@ export function event(process: number, type: string, f: string, value?: unknown)
   return JSON.stringify({ process, type, f, key: 'k', value });
 }
 
-/** Runs the command in this process; `content` is what every file holds. */
+/** Runs the command in this process. Every file that the command reads has the text `content`. */
 export async function run(
   args: readonly string[],
   content?: string,

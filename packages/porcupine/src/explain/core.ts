@@ -11,7 +11,10 @@ import type { TrialLimits } from './trial.ts';
 
 /** The step limit of one trial. The search for the invalid prefix gets more if the original search took longer. */
 const TRIAL_STEPS = 200_000;
-/** If the original search took more steps than this, guessing where the violation is beats repeating the search. */
+/**
+ * If the original search took more steps than this, it is cheaper to guess where the violation is than to repeat the
+ * search.
+ */
 const DEAR_STEPS = 300_000;
 /** The number of suspects that one guess considers. */
 const GUESS_SUSPECTS = 64;
@@ -55,9 +58,9 @@ export function findCore<S, I, O>(
 }
 
 /**
- * Finds a core, starting from the operations that a fast path reported as impossible to order (the witness). Once all
- * other operations are free, a part of the witness may be enough, or further operations may be needed. Returns
- * `undefined` if the history is too long to search again.
+ * Finds a core, starting from the witness, which is the set of operations that a fast path reported as impossible to
+ * order. When all other operations are free (see `relax.ts`), a part of the witness may be enough, or further
+ * operations may be needed. Returns `undefined` if the history is too long to search again.
  */
 export function findCoreAround<S, I, O>(
   model: Model<S, I, O>,
@@ -74,13 +77,14 @@ export function findCoreAround<S, I, O>(
   if (trial(bound) === 'invalid') return polish(scene, reduce(bound, trial));
   const others = suspect(model, scene.beginning, culprit).filter((id) => !bound.has(id));
   const shrunk = shrink([...bound, ...others], trial);
-  // Proving the violation may need results that came after the culprit's, which show what those operations did not do.
+  // If no core was found, search the whole history. The proof may need the results of operations that returned after
+  // the culprit, because those results rule out effects that the operations could otherwise have had.
   return shrunk === undefined ? locate(model, operations, limits) : polish(scene, shrunk);
 }
 
 /**
- * Tries the operations at which the search got stuck as culprits. They are often right, which avoids repeating an
- * expensive search on many prefixes.
+ * Tries each operation at which the search got stuck as the culprit. This guess is often right, and then avoids
+ * repeating an expensive search on many prefixes.
  */
 function guess<S, I, O>(
   model: Model<S, I, O>,
@@ -144,7 +148,7 @@ function locate<S, I, O>(
 
 function trialOf<S, I, O>({ model, beginning, limits }: Scene<S, I, O>, freedom: Freedom): Trial {
   return (bound) =>
-    // Building the problem takes time, too.
+    // Check the deadline first, because building the problem takes time too.
     limits.now() >= limits.deadline
       ? 'unknown'
       : tryProblem(relax(model, beginning, bound, freedom), TRIAL_STEPS, limits);
@@ -152,8 +156,8 @@ function trialOf<S, I, O>({ model, beginning, limits }: Scene<S, I, O>, freedom:
 
 /**
  * Tries to make the core self-contained, which means that it cannot be ordered no matter when the other operations take
- * effect. To do so it adds the latest writes of the values that the core saw: a stale read is easiest to understand
- * next to the write of the stale value.
+ * effect. To do so, it adds the latest writes of the values that the core's operations saw. A stale read is easiest to
+ * understand when it is shown next to the write of the stale value.
  */
 function polish<S, I, O>(first: Scene<S, I, O>, found: Shrunk): Core<I, O> {
   const { scene, shrunk } = settle(first, found, 'own-time');

@@ -99,7 +99,7 @@ describe('explanations for a model without hints', () => {
     },
   };
 
-  it('list the operations that cannot be ordered in a generic sentence', () => {
+  it('use a generic sentence that lists the operations that cannot be ordered', () => {
     const add = (id: number, process: number, call: number, end: number): Operation<'add' | 'get', null> => ({
       id,
       process,

@@ -8,14 +8,17 @@ import type { Explanation } from './explanation.ts';
 import { findPrefix } from './prefix.ts';
 import { nameOperation } from './reasons/words.ts';
 
-/** The maximum number of operations that the generic sentence lists, where the model has no better explanation. */
+/**
+ * The maximum number of operations that the generic sentence lists. That sentence is used if the model has no better
+ * explanation.
+ */
 const NAMED = 6;
 /** The minimum step limit for a search of the linearizable prefix. */
 const PREFIX_STEPS = 200_000;
 
 export interface ExplainLimits<I, O> {
   readonly settings: Settings<I, O>;
-  /** A time on the clock `settings.now`. */
+  /** The deadline, on the clock `settings.now`. */
   readonly deadline: number;
   /** The number of steps that the original search needed to find the history invalid. */
   readonly steps: number;

@@ -31,7 +31,7 @@ export interface LinearizablePrefix {
   readonly before: number;
   /** How many operations had returned by then. */
   readonly completed: number;
-  /** Ids, in the order in which the operations take effect. */
+  /** The ids of the operations, in the order in which they take effect. */
   readonly order: readonly number[];
   /** A description of the state after the last operation of `order`. */
   readonly state: string;

@@ -22,18 +22,18 @@ import type { Trialled, TrialLimits } from './trial.ts';
 export type Inference = 'applied' | 'not-applied' | 'undetermined';
 
 export interface InferOptions {
-  /** Milliseconds for all operations together. Default: 2,000. */
+  /** The time limit for all operations together, in milliseconds. Default: 2,000. */
   readonly timeLimit?: number;
-  /** Bytes that one search may hold. Default: 512 MiB. */
+  /** The memory limit of one search, in bytes. Default: 512 MiB. */
   readonly memoryLimit?: number;
   /** Returns the time in milliseconds, from any starting point. Default: `performance.now`. */
   readonly now?: () => number;
 }
 
-/** The budget of one search: a fixed number of steps, and further ones for each operation. */
+/** The step budget of one search. It consists of a fixed number of steps, plus further steps for each operation. */
 const STEPS = 20_000;
 const STEPS_PER_OPERATION = 20;
-/** The maximum number of operations that are tested for having seen the effect of one operation. */
+/** The maximum number of operations that are examined to see whether they observed the effect of a given operation. */
 const WITNESSES = 16;
 
 /**
@@ -116,8 +116,8 @@ class Inquiry<S, I, O> {
   }
 
   /**
-   * Marks operations as needed if another operation must have seen their effect. It repeats, because an operation that
-   * is needed may itself have depended on another.
+   * Marks an operation as needed if another operation must have seen its effect. This is repeated until nothing
+   * changes, because a needed operation may itself have depended on another operation.
    */
   #findSeen(asked: readonly Operation<I, O>[]): void {
     const model = forceable(this.#model);
@@ -140,7 +140,8 @@ class Inquiry<S, I, O> {
   #findNeeded(ids: readonly number[]): void {
     const groups = [ids];
     for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
-      // After the deadline every trial is undecided, so each group would be halved down to single operations in vain.
+      // Stop at the deadline. Every later trial would be undecided, so each group would be halved down to single
+      // operations in vain.
       if (isOver(this.#limits)) return;
       const open = group.filter((id) => !this.#mayBeAbsent.has(id));
       if (open.length === 0) continue;
@@ -209,8 +210,8 @@ function latest(points: readonly number[]): number {
 
 /**
  * Whether some other operation saw a state that only this operation can have produced. Each trial removes this
- * operation and binds one possible witness. Operations that extend the state, such as appends, are not used as
- * witnesses, because a trial cannot always distinguish their effect from no change.
+ * operation, and requires one possible witness to keep its result. Operations that extend the state, such as appends,
+ * are not used as witnesses, because a trial cannot always distinguish their effect from no change.
  */
 function isSeen<S, I, O>(
   model: Model<S, I, O>,
@@ -230,7 +231,7 @@ function isSeen<S, I, O>(
   };
   const witnesses = rest.filter(isWitness).slice(0, WITNESSES);
   return witnesses.some((witness) => {
-    // Building the problem takes time, too.
+    // Check the deadline first, because building the problem takes time too.
     if (isOver(limits)) return false;
     const problem = relax(model, rest, new Set([witness.id]), 'own-time');
     return tryProblem(problem, steps, limits) === 'invalid';

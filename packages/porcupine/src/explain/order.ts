@@ -5,7 +5,7 @@ import { decide } from './decide.ts';
 import { beforeReturn } from './prefix.ts';
 import type { TrialLimits } from './trial.ts';
 
-/** Operations, and a legal order that includes all of the completed ones. */
+/** A list of operations, and a legal order that includes all completed operations in the list. */
 export interface Ordered<I, O> {
   readonly operations: readonly Operation<I, O>[];
   /** The ids of the operations, in the order in which they take effect. */
@@ -16,8 +16,8 @@ export interface Ordered<I, O> {
 const STEPS = 20_000_000;
 
 /**
- * A legal order for a valid partition, or for the longest linearizable prefix of an invalid one. If the method that
- * checked the partition produced no order, this searches for one.
+ * A legal order for a valid partition, or for the longest linearizable prefix of an invalid partition. If the method
+ * that checked the partition produced no order, this function searches for an order.
  */
 export function findOrder<S, I, O>(
   model: Model<S, I, O>,

@@ -7,8 +7,8 @@ import type { TrialLimits } from './trial.ts';
 import { findInvalidBeginning, truncate } from './truncate.ts';
 
 /**
- * Finds the longest prefix of an invalid history that is linearizable. The known violation need not be the first one,
- * so the search moves back from one violation to the previous one until the prefix is valid.
+ * Finds the longest prefix of an invalid history that is linearizable. The known violation need not be the earliest, so
+ * the search moves back from each violation to the previous violation until the prefix is valid.
  *
  * @param end a point at or before which the history becomes invalid.
  * @param steps the maximum number of steps for one search.

@@ -9,17 +9,17 @@ export type Trial = (bound: ReadonlySet<number>) => TrialVerdict;
 export interface Shrunk {
   /** Ids of operations that cannot be ordered. */
   readonly core: ReadonlySet<number>;
-  /** True if every one of them was shown to be needed: freeing it makes an order possible. */
+  /** True if every operation in `core` was shown to be needed, which means that freeing it makes an order possible. */
   readonly minimal: boolean;
 }
 
 /**
- * Finds a small subset of the suspects that cannot be ordered. It starts with the likeliest suspect and doubles the
- * number until a trial fails, then drops each operation that is not needed. Freeing more operations never makes an
- * order impossible, so a single pass over the operations leaves a minimal set.
+ * Finds a small subset of the suspects that cannot be ordered. It starts with the likeliest suspect, and doubles the
+ * number of suspects until a trial finds no order. It then drops each operation that is not needed. Freeing more
+ * operations never makes an order impossible, so a single pass over the operations leaves a minimal set.
  *
  * @param suspects ids of operations, the likeliest first
- * @returns `undefined` if no trial, not even the one with all suspects, showed that there is no order.
+ * @returns `undefined` if no trial, not even the trial with all suspects, showed that there is no order.
  */
 export function shrink(suspects: readonly number[], trial: Trial): Shrunk | undefined {
   let count = 1;

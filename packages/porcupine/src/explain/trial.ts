@@ -9,7 +9,7 @@ export type TrialVerdict = 'valid' | 'invalid' | 'unknown';
 
 export interface TrialLimits {
   readonly now: () => number;
-  /** A time on the clock `now`. */
+  /** The deadline, on the clock `now`. */
   readonly deadline: number;
   readonly memoryLimit: number;
 }

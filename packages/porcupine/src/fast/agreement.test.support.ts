@@ -13,7 +13,7 @@ import type { FastPath } from './fast-path.ts';
 import { finish } from '../work.ts';
 
 export interface Tally {
-  /** Histories that the path decided. */
+  /** The number of histories that the fast path decided. */
   decided: number;
   valid: number;
 }

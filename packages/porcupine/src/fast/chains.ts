@@ -13,8 +13,8 @@ export interface Chains extends Zones {
 }
 
 /**
- * Makes chains of linked clusters. Within a chain, no operation of a later cluster may return before one of an
- * earlier is called.
+ * Builds the chains of linked clusters. Within a chain, no operation of a later cluster may return before an operation
+ * of an earlier cluster is called.
  */
 export function buildChains(
   clusters: Clusters,
@@ -50,7 +50,7 @@ export function buildChains(
   return left < 0 ? { chains } : { witness: cycle(clusters, left) };
 }
 
-/** The words that a slab needs for up to `clusters` clusters. */
+/** The number of slab words that the chains of up to `clusters` clusters need. */
 export function chainsWordsFor(clusters: number): number {
   return Math.ceil(clusters * 7.25) + 2;
 }

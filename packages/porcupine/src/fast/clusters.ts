@@ -18,20 +18,26 @@ export const NONE = -1;
 export class Clusters {
   readonly operations: readonly CellOperation[];
   readonly count: number;
-  /** The position of the operation that writes the value. */
+  /** For each cluster, the position of the operation that writes its value. */
   readonly writer: Int32Array;
-  /** For each cluster: the cluster that its writer must have seen, and the cluster whose writer must have seen it. */
+  /**
+   * For each cluster, `previous` is the cluster whose value its writer must have seen, and `next` is the cluster whose
+   * writer must have seen its value.
+   */
   readonly previous: Int32Array;
   readonly next: Int32Array;
   /** Whether the register certainly held the value at some time. */
   readonly isLive: Uint8Array;
-  /** When the first operation of the cluster returns and when the last is called, and the positions of the two. */
+  /**
+   * For each cluster, the earliest return and the latest call among its operations, and the positions of those two
+   * operations.
+   */
   readonly firstReturn: Float64Array;
   readonly lastCall: Float64Array;
   readonly firstReturning: Int32Array;
   readonly lastCalled: Int32Array;
 
-  /** The words that a slab needs for up to `clusters` clusters. */
+  /** The number of slab words that are needed for up to `clusters` clusters. */
   static wordsFor(clusters: number): number {
     return Math.ceil(clusters * 9.25) + 2;
   }
@@ -74,9 +80,9 @@ export class Clusters {
   }
 
   /**
-   * The operations that prove when two clusters of one chain held their values: the earliest to return in the first
-   * cluster, the latest to be called in the second, and those that link the two. No other operation can replace them,
-   * because every value is written once.
+   * The operations that prove when two clusters of one chain held their values. These are the first operation to return
+   * in the cluster `returning`, the last operation to be called in the cluster `called`, and the operations that link
+   * the two clusters. No other operation can replace them, because every value is written only once.
    */
   witness(returning: number, called: number): CellOperation[] {
     const first = this.#isBefore(returning, called) ? returning : called;
@@ -104,7 +110,10 @@ export class Clusters {
     return [...positions, this.firstReturning[cluster]!];
   }
 
-  /** The write of the value, whatever it found before. */
+  /**
+   * The operation that wrote the cluster's value. A compare-and-set is turned into a plain write, so that the value
+   * that it expected does not matter.
+   */
   write(cluster: number): CellOperation[] {
     const operation = this.operations[this.writer[cluster]!];
     if (operation === undefined) return [];

@@ -29,7 +29,7 @@ export type FastOutcome<I, O> =
  */
 export interface FastPath<I, O> {
   readonly method: Exclude<Method, 'search'>;
-  /** The maximum number of bytes that it needs for each operation, not counting the result. */
+  /** The maximum number of bytes that the fast path needs for each operation, not counting the result. */
   readonly bytesPerOperation: number;
   /**
    * Yields regularly, so that the caller can check its limits.

@@ -6,7 +6,7 @@ export interface Presences {
   readonly to: Float64Array;
 }
 
-/** Finds points in time at which no item has to be present. */
+/** Finds gaps, which are points in time at which no item has to be present. */
 export class Gaps {
   readonly #presences: Presences;
   // Overlapping intervals are merged.

@@ -3,7 +3,7 @@ export class Heap {
   readonly #keys: Float64Array;
   readonly #items: number[] = [];
 
-  /** @param keys the key of each integer; not to change while it is in the heap. */
+  /** @param keys the key of each integer. A key must not change while its integer is in the heap. */
   constructor(keys: Float64Array) {
     this.#keys = keys;
   }

@@ -57,7 +57,7 @@ describe.each(subjects)('%s', (method, given, step) => {
   const model = given as AnyModel;
   const operations = sequence(step);
 
-  it('decides many operations', () => {
+  it('decides a history with many operations without a search', () => {
     expect(check(operations, model)).toMatchObject({
       verdict: 'valid',
       partitions: [{ method }],

@@ -13,7 +13,7 @@ export interface Passages {
 }
 
 /**
- * Finds two items of which one must enter before the other but leave after it. An order exists unless there is such a
+ * Finds two items such that one must enter before the other but leave after it. An order exists unless there is such a
  * pair (see packages/porcupine/proofs/fast-paths.md).
  */
 export function findOvertaking(passages: Passages): readonly [first: number, second: number] | undefined {

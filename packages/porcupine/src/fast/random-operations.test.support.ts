@@ -21,7 +21,7 @@ export interface Shape {
   readonly crashes: number;
   /** How likely it is that an answer is replaced. */
   readonly lies: number;
-  /** How likely it is that an operation is recorded somewhat earlier or later than it was. */
+  /** How likely it is that an operation is recorded somewhat earlier or later than it happened. */
   readonly shifts: number;
 }
 

@@ -2,7 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { Rng } from '../rng.test.support.ts';
 import { sortByKey } from './sort.ts';
 
-/** Times that grow, each of them up to fifteen late, some twice. */
+/**
+ * Returns a generator of times that are almost sorted. Each time may lag by up to fifteen, and some times occur twice.
+ */
 function clock(rng: Rng): () => number {
   let time = 0;
   return () => (time += rng.below(2)) - rng.below(16);
@@ -30,7 +32,7 @@ describe('sortByKey', () => {
     }
   });
 
-  it('starts from the order that it is given', () => {
+  it('keeps equal keys in the initial order that it is given', () => {
     expect([...sortByKey(Float64Array.of(2, 1, 2, 1), Uint32Array.of(3, 2, 1, 0))]).toEqual([3, 1, 2, 0]);
   });
 });

@@ -4,13 +4,15 @@ import type { Operation } from '../operation.ts';
 const FEW = 2_048;
 /** Almost sorted input gets an insertion sort, with a budget of this many moves per element. */
 const MOVES = 16;
-/** A double has this many 16-bit digits. The least significant comes first on all machines that run JavaScript. */
+/**
+ * A double has this many 16-bit digits. The least significant digit comes first on all machines that run JavaScript.
+ */
 const DIGITS = 4;
 
 /**
- * Sorts the positions in `order` (by default all) by key, stably. Recorded times are almost in order, so an insertion
- * sort is usually enough. Other large inputs get a radix sort, which is fast because most digits of such times are
- * equal.
+ * Stably sorts the positions in `order` by their keys. By default, it sorts all positions. Recorded times are almost in
+ * order, so an insertion sort is usually enough. Other large inputs get a radix sort, which is fast because most digits
+ * of such times are equal.
  */
 export function sortByKey(keys: Float64Array, order = countUp(new Uint32Array(keys.length))): Uint32Array {
   if (insertEach(keys, order)) return order;
@@ -40,7 +42,7 @@ export function inCallOrder<I, O>(operations: readonly Operation<I, O>[]): reado
   return Array.from(sortByCall(operations), (position) => operations[position]!);
 }
 
-/** Most histories are already in this order, which saves the sort. */
+/** Whether the operations are already in the order of their calls. Most histories are, and then need no sort. */
 function isInCallOrder(operations: readonly Operation<unknown, unknown>[]): boolean {
   for (let i = 1; i < operations.length; i++) if (operations[i - 1]!.call > operations[i]!.call) return false;
   return true;

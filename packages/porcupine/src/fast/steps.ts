@@ -4,13 +4,16 @@ export interface StepOrder<T> {
   /** The ids of the operations, one step after another. */
   readonly order: number[];
   /**
-   * Set if that order violates real time: an operation, and an operation of a later step that returned before it was
-   * called.
+   * Set if `order` violates real time. It holds an operation, and an operation of a later step that returned before the
+   * first operation was called.
    */
   readonly overtaking: readonly [T, T] | undefined;
 }
 
-/** Takes operations step by step: those of one step, in order of their calls, before those of the next. */
+/**
+ * Orders operations step by step. All operations of one step come before those of the next step, and within a step they
+ * are in the order of their calls.
+ */
 export function orderSteps<T extends Operation<unknown, unknown>>(
   steps: Iterable<readonly T[]>,
 ): StepOrder<T> {

@@ -80,7 +80,7 @@ describe('the fast path for unique writes', () => {
     expect(check(operations, register).partitions[0]?.method).toBe('search');
   });
 
-  it('is named as the method of each partition that it decides', () => {
+  it('is reported as the method of each partition that it decides', () => {
     const keyed = (id: number, key: string, value: Value) => ({
       ...write(id, value),
       input: { f: 'write', key, value } as const,

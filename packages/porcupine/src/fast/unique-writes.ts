@@ -16,10 +16,11 @@ import { orderZones, zonesWordsFor } from './zones.ts';
 type Outcome = FastOutcome<CellInput, CellOutput>;
 
 /**
- * Registers to which every value is written at most once (Gibbons and Korach 1997), with successful
- * compare-and-sets and unknown outcomes. See packages/porcupine/proofs/fast-paths.md.
+ * The fast path for registers to which every value is written at most once (Gibbons and Korach 1997). It supports
+ * successful compare-and-sets and unknown outcomes. See packages/porcupine/proofs/fast-paths.md.
  *
- * Not for appends, deletes, and refusals that do not tell what they found.
+ * It does not apply to histories with appends or deletes, or with refused compare-and-sets that do not report the
+ * current value.
  */
 export const uniqueWrites = uniqueWritesAfter(null);
 
@@ -111,7 +112,10 @@ function isWriter({ input, output }: CellOperation): boolean {
   return input.f === 'write' || (input.f === 'cas' && !isRefused(output) && input.expected !== input.value);
 }
 
-/** The value that the operation certainly saw. What a writer saw before it wrote is not included. */
+/**
+ * The value that the operation certainly saw. Returns undefined for an operation that writes, even if it saw a value
+ * before writing.
+ */
 function sightOf(operation: CellOperation): Value | null | undefined {
   const { input, output } = operation;
   if (isOptional(operation) || isWriter(operation) || input.f === 'write') return undefined;
@@ -177,7 +181,7 @@ class UniqueWrites {
     return undefined;
   }
 
-  /** {@link NONE} for a value that is never written. */
+  /** The cluster of a value, or {@link NONE} if the value is never written. */
   #clusterOf(value: Value | null): number {
     if (value === this.#initial) return 0;
     if (value === null) return NONE;
@@ -199,7 +203,7 @@ class UniqueWrites {
     return undefined;
   }
 
-  /** @param found takes clusters that become known to be live. */
+  /** @param found receives the clusters that are found to be live. */
   #linkOne(cluster: number, found: number[]): CellOperation[] | undefined {
     const clusters = this.#clusters;
     const { input } = this.#operations[clusters.writer[cluster]!]!;
@@ -240,7 +244,8 @@ class UniqueWrites {
   #unroll(heads: Int32Array, order: Uint32Array): number[] {
     const { writer, next, isLive } = this.#clusters;
     const { starts, positions } = this.#sightings();
-    // Cluster 0 has no writer. The size is computed first, because a growing array would be copied repeatedly.
+    // Subtract one because cluster 0 has no writer. The size is computed in advance, because a growing array would be
+    // copied repeatedly.
     const writers = isLive.reduce((total, live) => total + live, -1);
     const ids = new Array<number>(positions.length + writers);
     let length = 0;
@@ -254,7 +259,10 @@ class UniqueWrites {
     return ids;
   }
 
-  /** The positions of operations that saw the value of cluster `i`, in order of their calls, from `starts[i]` on. */
+  /**
+   * Groups the operations by the value that they saw. The positions of the operations that saw the value of cluster `i`
+   * begin at `positions[starts[i]]`, and are in the order of their calls.
+   */
   #sightings(): { starts: Int32Array; positions: Int32Array } {
     const seen = this.#seen;
     const starts = this.#slab.ints(this.#clusters.count + 2);
@@ -262,7 +270,7 @@ class UniqueWrites {
     for (let i = 2; i < starts.length; i++) starts[i]! += starts[i - 1]!;
     const positions = this.#slab.ints(starts.at(-1)!);
     const byCall = sortByCall(this.#operations, this.#slab.positions(seen.length));
-    // Filling advances each start to the start of the next cluster.
+    // Filling `positions` advances each entry of `starts` to the start of the next cluster.
     for (let i = 0; i < byCall.length; i++) {
       const cluster = seen[byCall[i]!]!;
       if (cluster !== NONE) positions[starts[cluster + 1]!++] = byCall[i]!;
@@ -272,8 +280,8 @@ class UniqueWrites {
 }
 
 /**
- * The slab words for: what each operation saw, where the sightings of each cluster begin, and two lists of the
- * operations.
+ * The number of slab words for the table of the value that each operation saw, the table of where each cluster's group
+ * begins, and two lists of the operations.
  */
 function sightingsWordsFor(operations: number, clusters: number): number {
   return operations * 3 + clusters + 2;

@@ -4,7 +4,7 @@ import type { Slab } from '../slab.ts';
 /** Integers up to this many times the number of values are looked up in an array. */
 const SPREAD = 2;
 
-/** Numbers distinct values from 0, quickly where they are small integers. */
+/** Assigns consecutive numbers, starting at 0, to distinct values. It is fastest if the values are small integers. */
 export class ValueIndex {
   readonly #dense: Int32Array;
   readonly #others = new Map<Value, number>();
@@ -15,7 +15,7 @@ export class ValueIndex {
     return expected * SPREAD;
   }
 
-  /** @param expected how many values there will be, about. */
+  /** @param expected the approximate number of values. */
   constructor(expected: number, slab: Slab) {
     this.#dense = slab.ints(expected * SPREAD).fill(-1);
   }
@@ -33,7 +33,7 @@ export class ValueIndex {
     return true;
   }
 
-  /** The number of the value, -1 if there is none. */
+  /** The number of the value, or -1 if the value is not in the index. */
   get(value: Value): number {
     return this.#isDense(value) ? this.#dense[value]! : (this.#others.get(value) ?? -1);
   }

@@ -17,12 +17,12 @@ export type ZoneOrder =
   | { readonly conflict: readonly [number, number] };
 
 /**
- * Orders the zones, or finds two that conflict (Gibbons and Korach 1997). A *forward* zone lasts from its first return
- * to its last call. In a *backward* zone, all operations overlap in one point. Two forward zones must not overlap, and
- * a forward zone must not contain a backward one.
+ * Orders the zones, or finds two zones that conflict (Gibbons and Korach 1997). A *forward* zone lasts from its first
+ * return to its last call. In a *backward* zone, all operations overlap at one point. Two forward zones must not
+ * overlap, and a forward zone must not contain a backward zone.
  *
- * The zones are sorted by where they begin, backward zones first. A zone can then conflict with an earlier one only by
- * returning before that zone's last call, so it is enough to track the latest call so far.
+ * The zones are sorted by where they begin, with backward zones first. A zone can then conflict with an earlier zone
+ * only by returning before that zone's last call, so it is enough to track the latest call so far.
  */
 export function orderZones(zones: Zones, slab = slabFor(zones.firstReturn.length)): ZoneOrder {
   const { firstReturn, lastCall } = zones;

@@ -1,7 +1,7 @@
 import { problem } from './event.ts';
 import type { HistoryEvent } from './event.ts';
 
-/** Whether events happened in the order of their lines, or in that of their times. */
+/** The ways to order events: by the order of their lines, or by their timestamps. */
 export const EVENT_ORDERS = ['lines', 'time'] as const;
 export type EventOrder = (typeof EVENT_ORDERS)[number];
 
@@ -9,12 +9,16 @@ export type EventOrder = (typeof EVENT_ORDERS)[number];
  * Checks that the times of the events are consistent with the order of the lines.
  *
  * A process reads the clock and then waits for its turn to write, so a line may have an earlier time than the line
- * above it. But a process reads the clock for its next line only after its previous line was written, and so after all
- * lines above that one. A time that breaks this rule shows that the lines are not in the order in which the events
- * happened, as in a file that was concatenated from several.
+ * above it. However, a process reads the clock for its next line only after its previous line was written. That time
+ * therefore cannot be earlier than the time of any line up to the process's previous line. A time that breaks this rule
+ * shows that the lines are not in the order in which the events happened, as in a file that was concatenated from
+ * several files.
  */
 export class ClockOrder {
-  /** By process: its last event, and the latest time of all events up to it. Arrays are faster than a map. */
+  /**
+   * For each process, its last event, and the latest time among all events up to that event. Arrays are used because
+   * they are faster than a map.
+   */
   readonly #own: HistoryEvent[] = [];
   readonly #latestThen: number[] = [];
   #last: HistoryEvent | undefined;

@@ -9,7 +9,7 @@ const TEXTS = 100;
 const TEXT_BYTES = 500_000;
 
 it.each(['"a value of some length"', ':a-keyword-of-some-length'])(
-  'keeps none of the text around %s',
+  'the EDN reader does not retain the surrounding text when it reads the value %s',
   (value) => {
     setFlagsFromString('--expose-gc');
     const collectGarbage = runInNewContext('gc') as () => void;

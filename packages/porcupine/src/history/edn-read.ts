@@ -52,7 +52,7 @@ const INTEGER = /^[+-]?\d+N?$/;
 const DECIMAL = /^[+-]?\d+(?:\.\d*)?(?:[eE][+-]?\d+)?M?$/;
 
 /**
- * Reads the text of one map; the names of its fields lose their colons.
+ * Parses the text of one map. The leading colons are removed from the names of its fields.
  *
  * @param start where the text begins, for errors.
  */
@@ -66,7 +66,10 @@ export function readEdnValue(text: string, start: Place): Edn {
   return new EdnReader(text, start).whole();
 }
 
-/** V8 keeps the whole text alive for a substring of 13 characters or more. Slicing a joined string copies it first. */
+/**
+ * Copies a substring, because V8 keeps the whole original text alive for a substring of 13 characters or more. Slicing
+ * a concatenated string forces V8 to make a copy first.
+ */
 function detached(text: string): string {
   return text.length < 13 ? text : ` ${text}`.slice(1);
 }
@@ -221,7 +224,8 @@ class EdnReader {
     else {
       const tag = this.#token();
       if (tag === '') throw this.#fault('a tag after #', cut(this.#text.slice(this.#at)));
-      // Numbers such as ##NaN, and variables.
+      // A tag that begins with # or ' is a special number, such as ##NaN, or a variable. Any other tag is followed by a
+      // value.
       if (!/^[#']/.test(tag)) {
         const value = this.#read();
         if (tag !== 'object') return value;
@@ -239,7 +243,7 @@ class EdnReader {
     if (token !== '' && token !== ':' && !/^[+-]?\d/.test(token)) return token;
     if (INTEGER.test(token)) {
       const number = Number(token.replace('N', ''));
-      // Ids of 64 bits are common, and rounding would make two of them equal.
+      // Keep a large integer as a string. 64-bit ids are common, and rounding could make two of them equal.
       return Number.isSafeInteger(number) ? number : String(BigInt(token.replace('N', '')));
     }
     if (DECIMAL.test(token)) return Number(token.replace('M', ''));
@@ -301,7 +305,7 @@ class EdnReader {
   }
 }
 
-/** Where `#<Name what it says>` ends, as Clojure printed objects before 1.7. */
+/** Finds the end of `#<Name text>`, which is how Clojure printed objects before version 1.7. */
 function endOfOldObject(text: string, at: number): number {
   const length = text.slice(at).search(/>(?=[\s,;}\])]|$)/);
   return length < 0 ? text.length : at + length + 1;

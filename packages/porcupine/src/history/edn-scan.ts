@@ -15,7 +15,7 @@ const TOKEN_END = /[\s,;"{}()[\]]/;
 /** The differences between EDN and JSON. JSON has neither comments nor tags, and calls its maps objects. */
 export interface MapSyntax {
   readonly code: 'INVALID_EDN' | 'INVALID_JSON';
-  /** What an error says was expected where a map is missing. */
+  /** The description of the expected input, for the error about a missing map. */
   readonly expected: string;
 }
 
@@ -27,9 +27,9 @@ const EDN: MapSyntax = {
 type Mode = 'between' | 'token' | 'comment' | 'map' | 'map comment' | 'text';
 
 /**
- * Splits a text in Extensible Data Notation into its maps, which either follow one another or are in one vector or
- * list. It drops tags and commas before a map, and values that follow `#_`. It holds at most one map in memory, of
- * limited length. It also splits JSON, which has the same brackets and quotes.
+ * Splits a text in Extensible Data Notation into its maps, which either follow one another or are contained in one
+ * vector or list. It drops tags and commas before a map, and values that follow `#_`. It holds at most one map in
+ * memory, and limits that map's length. It can also split JSON, which has the same brackets and quotes.
  */
 export class EdnSplitter implements TextParser {
   readonly #onMap: (text: string, place: Place) => void;
@@ -44,7 +44,7 @@ export class EdnSplitter implements TextParser {
   /** The closing bracket of the vector or list that holds all maps. */
   #container = '';
   #token = '';
-  /** How many of the next values are dropped: each `#_` drops one, and `#_ #_` two. */
+  /** The number of upcoming values to drop. Each `#_` drops one value, so `#_ #_` drops two. */
   #discards = 0;
   /** Whether the next character is escaped. */
   #escaped = false;
@@ -131,7 +131,7 @@ export class EdnSplitter implements TextParser {
 
   #stepBetween(char: string, text: string, at: number): void {
     if (this.#mode === 'token') {
-      // `#_` needs nothing between it and what it drops.
+      // `#_` needs no separator between it and the value that it drops.
       if (this.#token !== '#_' && !TOKEN_END.test(char)) {
         this.#token += char;
         if (this.#token.length > this.#limit) throw this.#fault(at, this.#syntax.expected, 'something else');
@@ -156,14 +156,17 @@ export class EdnSplitter implements TextParser {
     } else throw this.#fault(at, this.#syntax.expected, cut(text.slice(at, at + 81)));
   }
 
-  /** A tag may be followed by a value, `#_` drops it, and `#{` would begin a set. */
+  /**
+   * Handles the end of a token between maps. A tag may be followed by a value, and `#_` drops the next value. `#{`
+   * would begin a set, which is not allowed here.
+   */
   #endToken(next: string, place: Place): void {
     if (next === '' || this.#token === '#') {
       const found = next === '' ? 'the end of the text' : cut(this.#token + next);
       throw this.#faultAt(place, this.#syntax.expected, found);
     }
     if (this.#token === '#_') this.#discards += 1;
-    // A name or a number that is dropped.
+    // This token is a name or a number that a preceding `#_` drops.
     else if (!this.#token.startsWith('#')) this.#discards -= 1;
     this.#mode = 'between';
   }

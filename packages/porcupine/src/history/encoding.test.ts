@@ -7,7 +7,7 @@ const TEXT = '{"process":1,"type":"invoke","f":"write","value":"für"}\n';
 const le = (text: string) => Buffer.from(text, 'utf16le');
 const be = (text: string) => le(text).swap16();
 
-/** What was written, read from pieces of `size` bytes. */
+/** Reads a history in chunks of `size` bytes, and returns the values that its operations wrote. */
 async function read(bytes: Uint8Array, size: number, encoding?: string) {
   const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, i) =>
     bytes.subarray(i * size, (i + 1) * size),
@@ -63,7 +63,7 @@ describe('the bytes of a history', () => {
     await expect(read(bytes, 1_000)).rejects.toThrow(message);
   });
 
-  it('pass on an error of their source', async () => {
+  it("cannot be read if their source fails, and the source's error is passed on", async () => {
     async function* broken() {
       yield gzipSync(TEXT).subarray(0, 20);
       throw new Error('the line is dead');

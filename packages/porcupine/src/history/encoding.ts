@@ -12,7 +12,7 @@ const HEAD = 6;
 
 /** Turns bytes into text, a piece at a time. */
 export interface Decoder {
-  /** @throws {HistoryTextError} where the bytes are not in the encoding. */
+  /** @throws {HistoryTextError} if the bytes are not valid in the encoding. */
   decode(chunk: Uint8Array): string;
   end(): string;
 }

@@ -3,13 +3,13 @@ import type { VNode } from 'preact';
 import { h } from '../element.ts';
 
 export interface ButtonOptions {
-  /** `primary` is for the one main action of a form, `danger` for what destroys. */
+  /** Use `primary` for the main action of a form, and `danger` for destructive actions. */
   readonly kind?: 'primary' | 'danger' | 'quiet';
   /** Why the button is disabled, shown as its tooltip; null or absent if it is enabled. */
   readonly disabledBecause?: string | null;
-  /** Makes it a toggle. */
+  /** If set, the button is a toggle with this state. */
   readonly isPressed?: boolean;
-  /** The name for screen readers, where the text alone is ambiguous. */
+  /** The name for screen readers, for a button whose text alone is ambiguous. */
   readonly label?: string;
 }
 

@@ -11,7 +11,7 @@ export interface CardOptions {
   readonly class?: string;
 }
 
-/** A section of a view. Its title names it as a region. */
+/** A section of a view. It is an accessible region that is named after its title. */
 export function card(
   { title, hint, actions, class: more = '' }: CardOptions,
   ...children: readonly Child[]

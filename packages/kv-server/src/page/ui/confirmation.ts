@@ -10,13 +10,13 @@ export interface Confirmation {
   readonly title: string;
   /** What will happen. */
   readonly text: Child;
-  /** The label of the button that does it, such as "Remove". */
+  /** The label of the button that confirms the action, such as "Remove". */
   readonly action: string;
 }
 
 const pending = signal<(Confirmation & { readonly answer: (isConfirmed: boolean) => void }) | null>(null);
 
-/** Asks before something is destroyed. Resolves with whether the user agreed. */
+/** Asks the user to confirm a destructive action. Resolves with whether the user agreed. */
 export function askToConfirm(confirmation: Confirmation): Promise<boolean> {
   cancelConfirmation();
   return new Promise((resolve) => {
@@ -32,7 +32,10 @@ export function cancelConfirmation(): void {
   pending.peek()?.answer(false);
 }
 
-/** The open question, if any. Cancel comes first and so has the focus: a stray Enter destroys nothing. */
+/**
+ * The open confirmation dialog, if any. The Cancel button comes first and therefore has the focus, so a stray Enter
+ * destroys nothing.
+ */
 export function confirmationDialog(): VNode | null {
   if (pending.value === null) return null;
   const { title, text, action, answer } = pending.value;

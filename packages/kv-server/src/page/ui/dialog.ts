@@ -28,9 +28,10 @@ export function dialog(
       ref: showModal,
       class: `dialog ${more}`,
       'aria-label': title,
-      // The `close` event comes a frame later, and a key pressed until then would be lost.
+      // Listen for `cancel` rather than `close`. The `close` event comes a frame later, and a key that is pressed in
+      // between would be lost.
       onCancel: onClose,
-      // Only a press outside the content targets the dialog itself.
+      // The dialog element itself is the target only if the user presses outside its content.
       onMouseDown: (event: MouseEvent) => {
         if (event.target === event.currentTarget) onClose();
       },

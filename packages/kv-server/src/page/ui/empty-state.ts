@@ -2,7 +2,7 @@ import type { VNode } from 'preact';
 
 import { h, type Child } from '../element.ts';
 
-/** Stands in for content that is absent: what is missing, why, and what the user can do. */
+/** A placeholder for missing content. It says what is missing, why, and what the user can do. */
 export function emptyState(title: string, text?: Child, ...actions: readonly Child[]): VNode {
   return h(
     'div',

@@ -20,7 +20,7 @@ export class Paging {
     return all.slice((page - 1) * this.#size, page * this.#size);
   }
 
-  /** The controls; none if one page holds all rows. */
+  /** The paging controls, or null if all rows fit on one page. */
   controls(total: number, what: string): VNode | null {
     if (total <= this.#size) return null;
     const [page, last] = [this.#pageOf(total), Math.ceil(total / this.#size)];

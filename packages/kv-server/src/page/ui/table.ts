@@ -5,16 +5,19 @@ import { h, type Child } from '../element.ts';
 export interface Column<Row> {
   readonly name: string;
   readonly cell: (row: Row) => Child;
-  /** Numbers and actions are aligned to the right; the heading of actions is for screen readers only. */
+  /**
+   * Columns of numbers and of actions are aligned to the right. The heading of a column of actions is only for screen
+   * readers.
+   */
   readonly kind?: 'number' | 'actions';
-  /** Whether a phone leaves the column out. */
+  /** Whether the column is hidden on a phone. */
   readonly isOptional?: boolean;
 }
 
 export interface TableOptions<Row> {
   /** The table's name for screen readers. */
   readonly label: string;
-  /** The first one heads each row. */
+  /** The columns. The cells of the first column are the row headers. */
   readonly columns: readonly Column<Row>[];
   readonly rows: readonly Row[];
   readonly keyOf: (row: Row) => string;

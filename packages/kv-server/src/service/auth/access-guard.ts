@@ -11,14 +11,17 @@ import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
 
 /**
- * Receives the refusal, or null if the request is allowed. `sender` is the authenticated user, if one is
- * needed.
+ * Receives the refusal, or null if the request is allowed. `sender` is the authenticated user, if the request needed
+ * authentication.
  */
 export type OnVerdict = (why: ErrorReply | null, sender?: Sender) => void;
 
 type OnIdentity = (identity: Sender | ErrorReply) => void;
 
-/** Calls `done` once every acknowledged write is applied here, or with the reason why that failed. */
+/**
+ * Calls `done` once every acknowledged write has been applied on this node, or with the reason why it could not catch
+ * up.
+ */
 type CatchUp = (done: (why: ErrorReply | null) => void) => void;
 
 /** Authorises requests against this replica's state. Writes are checked again when they are applied. */
@@ -29,7 +32,10 @@ export class AccessGuard {
   readonly #machine: KvStateMachine;
   readonly #command = new CommandReader();
   readonly #catchUp: CatchUp;
-  /** The requests, in their order, of callers whose token this replica may not have applied yet. */
+  /**
+   * The pending requests, in order, of each caller whose token may have been issued by an entry that this replica has
+   * not applied yet.
+   */
   readonly #waiting = new Map<Caller, OnIdentity[]>();
 
   constructor(machine: KvStateMachine, passwords: Passwords, catchUp: CatchUp = (done) => done(null)) {
@@ -38,7 +44,7 @@ export class AccessGuard {
     this.authenticator = new Authenticator(machine, passwords);
   }
 
-  /** Whether requests need a verdict. */
+  /** Whether requests have to be authorised. */
   get isOn(): boolean {
     return this.#machine.access.isOn || this.awaitsUsers;
   }
@@ -53,7 +59,9 @@ export class AccessGuard {
     return identity !== null && 'user' in identity ? identity.user : null;
   }
 
-  /** Authenticates a caller; synchronously, unless its password must be verified or its token is unknown. */
+  /**
+   * Authenticates a caller. This is synchronous, unless the caller's password must be verified or its token is unknown.
+   */
   authenticate(caller: Caller, done: OnVerdict): void {
     this.#judge(caller, done, () => null);
   }
@@ -77,8 +85,8 @@ export class AccessGuard {
   }
 
   /**
-   * Refuses a change that would lock root out of a server without client certificates, if the replicas are
-   * too old to check that.
+   * Refuses a change that would lock root out of a server without client certificates. The check is needed here only
+   * while the feature level is too low for the replicas to make it.
    */
   whyLockedOut(change: AccessChange): ErrorReply | null {
     const { access, logTime, level } = this.#machine;
@@ -86,9 +94,9 @@ export class AccessGuard {
   }
 
   /**
-   * Calls `done` with the command that opens a session owned by the caller's user. The owner is recorded even
-   * while access control is off, so that the session survives turning it on. If it is turned on while the owner is
-   * looked up, `refuse` is called instead, since nobody has authorised the request.
+   * Calls `done` with the command that opens a session owned by the caller's user. The owner is recorded even while
+   * access control is off, so that the session remains usable after access control is turned on. If access control is
+   * turned on while the owner is being looked up, `refuse` is called instead, because the request was never authorised.
    */
   ownSession(
     caller: Caller,
@@ -127,7 +135,10 @@ export class AccessGuard {
     });
   }
 
-  /** Another member may have issued the token a moment ago. */
+  /**
+   * Catches up with the leader and then looks for the caller's token again, because another member may have issued the
+   * token a moment ago.
+   */
   #findNewToken(caller: Caller, done: OnIdentity): void {
     const waiting = [done];
     this.#waiting.set(caller, waiting);
@@ -141,8 +152,8 @@ export class AccessGuard {
     const machine = this.#machine;
     const command = this.#command.read(encoded);
     const { session } = command;
-    // Older replicas do not check the owner, and another user may open this session before the command is
-    // applied.
+    // Refuse a session that is not known yet. Older replicas do not check the owner, and another user could open this
+    // session before the command is applied.
     if (machine.level < SENDER_LEVEL && session !== 0 && machine.ownerOf(session) === undefined)
       return noSession(session, sender);
     return whyDenied(machine, sender, command);

@@ -71,7 +71,7 @@ describe('the context of a request', () => {
   const watched = (): Uint8Array => encodeCommand({ op: 'watch', body: encodeWatch(watch) });
 
   it.each([undefined, null, true, {}, { caller: undefined }, { caller: null }, { caller: 'root' }])(
-    'must name a caller, so nothing is carried out for %j',
+    'must name a caller, and nothing is carried out if the context is %j',
     async (context) => {
       const { service, clock, machine } = await setUp();
       const { revision } = machine;
@@ -86,7 +86,7 @@ describe('the context of a request', () => {
     },
   );
 
-  it('allows everything to the trusted caller, and nothing to one without credentials', async () => {
+  it('allows the trusted caller to do everything, and a caller without credentials to do nothing', async () => {
     const { service, clock, codeOf } = await setUp();
     const codes: string[] = [];
     const respond = (reply: Reply): void => void codes.push(codeOf(reply));
@@ -144,7 +144,7 @@ describe('access control', () => {
     },
   );
 
-  it('needs the right to every key of a range, which several permissions may give', async () => {
+  it('requires the right on every key of a range, which may come from several permissions', async () => {
     const { ask, change, codeOf } = await setUp();
     const read = (from: string, to: string): Request =>
       query({ ...get, range: { key: text(from), end: text(to) } });
@@ -160,7 +160,7 @@ describe('access control', () => {
     ]);
   });
 
-  it('ends a watch whose client has lost the right to it', async () => {
+  it('ends a watch whose client has lost the right to read its keys', async () => {
     const { change, clock, service, ask } = await setUp();
     const permissions = [permit('a', 'read')];
     await change({ do: 'set-role', name: 'r', permissions }, { do: 'set-user', name: 'u', roles: ['r'] });
@@ -187,7 +187,7 @@ describe('access control', () => {
     expect(heard).toHaveLength(2);
   });
 
-  it('reports no progress to a watch past changes that it withheld', async () => {
+  it('sends a watch no progress notification that would skip changes that were withheld from it', async () => {
     const { service, ask } = await setUp();
     const heard: string[] = [];
     service.openWatch(
@@ -251,7 +251,7 @@ describe('access control', () => {
       null,
       null,
     ]);
-    // Far more than the password queue holds, but all with the same password.
+    // These are far more requests than the password queue can hold, but they all use the same password.
     await change({ do: 'set-user', name: 'v', password, roles: [] });
     const many = Array.from({ length: 200 }, () => who(basic('v', 'correct horse')));
     expect(new Set(await Promise.all(many))).toEqual(new Set(['v']));
@@ -269,7 +269,7 @@ describe('access control', () => {
     expect(machine.access.tokens.size).toBe(0);
   });
 
-  it('refuses a write forwarded by a node that did not know that it is on', async () => {
+  it('refuses a write that was forwarded by a node that did not know that access control is on', async () => {
     const { machine } = await setUp();
     const data = encodeCommand({ op: 'put', key: text('a'), value: text('1') });
     const [replies] = machine.apply([{ index: 1_000 as never, term: 1 as never, kind: 'command', data }]);
@@ -289,7 +289,7 @@ describe('access control', () => {
   });
 });
 
-it('ends a watch that lacks the right, even if changes are already waiting when it begins', async () => {
+it('ends a watch whose client lacks the right, even if changes are already waiting when the watch begins', async () => {
   const { ask, change, service, codeOf } = await setUp();
   ask(txn(put), caller('root'));
   await change({ do: 'set-user', name: 'u', roles: [] });
@@ -324,7 +324,7 @@ describe('a login that has expired', () => {
     return { ...all, bearer, reads: (who: Caller) => all.codeOf(all.ask(query(get), who)) };
   }
 
-  it('is accepted only for work that outlives logins, unlike an expired token', async () => {
+  it('is accepted only for requests that may outlive a login, whereas an expired token is never accepted', async () => {
     const { bearer, reads } = await expired();
     const callers = [bearer('login', true), bearer('login', false), bearer('token', true)];
     expect(callers.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);
@@ -335,7 +335,7 @@ describe('a login that has expired', () => {
     [{ do: 'set-user', name: 'u', password: null }, 'unauthenticated'],
     [{ do: 'delete-user', name: 'u' }, 'unauthenticated'],
     [{ do: 'delete-token', id: 'login' }, 'unauthenticated'],
-  ])('ends with %j', async (taken, code) => {
+  ])('stops being accepted after the change %j', async (taken, code) => {
     const { bearer, reads, change } = await expired();
     const stream = bearer('login', true);
     expect(reads(stream)).toBe('ok');

@@ -16,7 +16,7 @@ const SALT_BYTES = 16;
 const TOKEN_ID_BYTES = 6;
 const SECRET_BYTES = 32;
 
-/** A password that its owner has hashed. */
+/** A password that the client has already hashed. */
 export interface BcryptHash {
   readonly bcrypt: string;
 }
@@ -29,7 +29,7 @@ export interface UserChange {
   readonly roles?: readonly string[] | undefined;
   /** Precondition: the user must not exist yet (`new`), or must exist (`there`). */
   readonly when?: 'new' | 'there' | undefined;
-  /** Skips the minimum length, which etcd clients do not expect. */
+  /** Skips the check of the password's minimum length, which etcd clients do not expect. */
   readonly isAnyLength?: boolean;
 }
 
@@ -58,7 +58,10 @@ export class Accounts {
     return { enabled: isOn, ...(isOn && isStrict && { strict: true }), user };
   }
 
-  /** `strict` chooses the rules of access control that is turned on. Default: they stay as they are. */
+  /**
+   * Turns access control on or off. `strict` chooses whether the strict rules apply. By default, the current choice is
+   * kept.
+   */
   async enable(caller: Caller, enabled: boolean, strict?: boolean): Promise<void> {
     if (strict !== undefined && this.#machine.level < STRICT_LEVEL)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
@@ -83,9 +86,10 @@ export class Accounts {
   ): Promise<void> {
     const isHashed = typeof given === 'object' && given !== null;
     const password = isHashed ? given.bcrypt : given;
-    // A member that lags may not know the caller's password yet, and would ask for the role root.
+    // Catch up first. A lagging member may not know the caller's password yet, and would then demand the role root.
     await this.#privileges.catchUp();
-    // An early check, in the state just reached, that saves the hashing. The change is authorised again when it is made.
+    // Check early, against the state that was just reached, to avoid hashing a password in vain. The change is
+    // authorised again when it is made.
     if (!isOwnPassword(await this.#privileges.userOf(caller), { name, password, roles, when }))
       await this.#privileges.requireRoot(caller, 'set-user', true);
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
@@ -109,8 +113,8 @@ export class Accounts {
   }
 
   /**
-   * Changes one role of a user or one permission of a role, without overwriting concurrent changes to the
-   * others.
+   * Changes one role of a user or one permission of a role, without overwriting concurrent changes to the other roles
+   * or permissions.
    */
   async setOne(
     caller: Caller,
@@ -177,7 +181,7 @@ export class Accounts {
     return await this.#addToken(caller, { user, ttlMs, note });
   }
 
-  /** Issues a token for a user who authenticates by password; null if that fails. */
+  /** Issues a token for a user who authenticates by password. Resolves with null if the authentication fails. */
   async login(caller: Caller, ttlMs: number): Promise<string | null> {
     const user = await this.#privileges.logIn(caller);
     if (user === null) return null;

@@ -16,19 +16,19 @@ import type { AccessGuard } from './access-guard.ts';
 import type { Caller } from './caller.ts';
 import { NO_ANSWER } from './privileges.ts';
 
-/** Keys as they are logged: base64 unless they are valid UTF-8. */
+/** Keys as they are logged. They are encoded in base64 unless they are valid UTF-8. */
 type Keys = Readonly<Record<string, string>>;
 
-/** One operation of a request with its keys; never a value. */
+/** One operation of a request, with its keys. Values are never logged. */
 export type AuditedPart = Readonly<Record<'do', string>> & Keys;
 
 /** One request and its result. */
 export interface AuditRecord {
-  /** Of this server's clock, in milliseconds since 1970. */
+  /** The time by this server's clock, in milliseconds since 1970. */
   readonly time: number;
   /** Null if access control is off or the caller is not authenticated. */
   readonly user: string | null;
-  /** After a wrong password: the user that the caller claimed to be, if that user exists. */
+  /** If the password was wrong, the user that the caller claimed to be, provided that this user exists. */
   readonly claimedUser?: string;
   readonly from: string;
   /** The API that received the request. */
@@ -73,8 +73,8 @@ export class Audit {
   }
 
   /**
-   * {@link follow} for an open watch, which is authorised before each answer: logs that it was allowed or
-   * denied.
+   * Like {@link follow}, but for an open watch, which is authorised before each answer. Logs whether the watch was
+   * allowed or denied.
    */
   followWatch(caller: Caller, encoded: Uint8Array, onChanges: OnChanges): OnChanges {
     if (this.#options.reads === true)
@@ -87,7 +87,7 @@ export class Audit {
     };
   }
 
-  /** Logs an action; called directly for those that are not store commands. */
+  /** Logs an action. It is called directly for actions that are not store commands. */
   note(caller: Caller, op: string, parts: readonly AuditedPart[], reply: Reply): void {
     const { door, from } = caller;
     this.#options.write({
@@ -104,7 +104,8 @@ export class Audit {
 
   #who(caller: Caller, reply: Reply): Pick<AuditRecord, 'user' | 'claimedUser'> {
     const { authenticator } = this.#guard;
-    // The request itself may have ended the credential, or turned access control off.
+    // Fall back to the caller's last known user, because the request itself may have revoked the credential or turned
+    // access control off.
     if (reply.ok || reply.refusal.code !== 'unauthenticated')
       return { user: this.#guard.userOf(caller) ?? authenticator.lastUserOf(caller) };
     const claimedUser = authenticator.claimOf(caller);

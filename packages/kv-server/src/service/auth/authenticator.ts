@@ -14,12 +14,15 @@ import { TooManyPasswords, type Passwords } from './passwords.ts';
 /** A cached result, valid until users or permissions change. */
 interface Authentication {
   readonly revision: number;
-  /** In log time. */
+  /** When the result expires, in log time. */
   readonly endsAt: number;
   readonly result: Sender | ErrorReply;
 }
 
-/** Verified passwords are cached, because programs send them with each request. */
+/**
+ * The number of verified passwords that are cached. They are cached because programs send their password with each
+ * request.
+ */
 const MAX_REMEMBERED = 1_000;
 const CREDENTIALS_REQUIRED =
   'access control is on: send a user with its password, a token, or a client certificate';
@@ -29,11 +32,14 @@ export class Authenticator {
   readonly #machine: KvStateMachine;
   readonly #passwords: Passwords;
   readonly #authentications = new WeakMap<Caller, Authentication>();
-  /** Digests of a stored hash together with the password that matched it. */
+  /** The verified passwords. Each is kept as a digest of the stored hash together with the password that matched it. */
   readonly #verified = new Set<string>();
   /** Verifications in progress, by digest. */
   readonly #verifying = new Map<string, Promise<boolean>>();
-  /** The stored hash that a caller's password failed against. The failure holds until that hash changes. */
+  /**
+   * For each caller with a wrong password, the stored hash that the password did not match. The password counts as
+   * wrong until that hash changes.
+   */
   readonly #wrongFor = new WeakMap<Caller, string | null>();
   /** The user that each caller last authenticated as. */
   readonly #lastUsers = new WeakMap<Caller, string>();
@@ -43,7 +49,10 @@ export class Authenticator {
     this.#passwords = passwords;
   }
 
-  /** The caller's identity or refusal; null if its password needs {@link verifyPassword} first. */
+  /**
+   * The caller's identity, or a refusal. Null if the caller's password must first be checked with {@link
+   * verifyPassword}.
+   */
   of(caller: Caller): Sender | ErrorReply | null {
     const { access, logTime } = this.#machine;
     const known = this.#authentications.get(caller);
@@ -61,8 +70,8 @@ export class Authenticator {
   }
 
   /**
-   * The user name sent with the caller's password; null if no such user exists, as it may be a mistyped
-   * password.
+   * The user name that was sent with the caller's password. Returns null if no such user exists, because the name may
+   * then be a password that was typed into the wrong field.
    */
   claimOf(caller: Caller): string | null {
     const user = passwordOf(caller)?.[0];
@@ -76,7 +85,8 @@ export class Authenticator {
     const [user, password] = passwordOf(caller) ?? ['', ''];
     const stored = this.#machine.access.users.get(user)?.password ?? null;
     try {
-      // An unknown user takes equally long, so that timing does not reveal which users exist.
+      // Verifying an unknown user takes just as long as verifying a known user, so that timing does not reveal which
+      // users exist.
       const fits = await this.#fits(password, stored ?? DUMMY_HASH, [addressOf(caller), user]);
       if (fits && stored !== null) this.#remember(digestOf(stored, password));
       else this.#wrongFor.set(caller, stored);
@@ -88,11 +98,12 @@ export class Authenticator {
   }
 
   /**
-   * Single flight: all clients of a user may reconnect at once after a failure, and share one verification.
+   * Verifies a password. Concurrent requests with the same credentials share one verification, because all clients of a
+   * user may reconnect at once after a failure.
    */
   #fits(password: string, stored: string, requester: Requester): Promise<boolean> {
-    // Includes the name; otherwise two unknown users would share a verification, and timing would reveal
-    // that.
+    // Include the user name in the digest. Otherwise, two unknown users would share a verification, and the timing
+    // would reveal that they do not exist.
     const digest = digestOf(stored, JSON.stringify([requester[1], password]));
     const known = this.#verifying.get(digest);
     if (known !== undefined) return known;
@@ -161,7 +172,7 @@ function passwordOf({
   return credentials ?? (authorization === undefined ? null : basicIn(authorization));
 }
 
-/** User and password of the scheme Basic (RFC 7617). */
+/** Parses the user and password of the Basic authentication scheme (RFC 7617). */
 function basicIn(authorization: string): readonly [user: string, password: string] | null {
   const encoded = /^basic +(\S+)$/i.exec(authorization)?.[1];
   if (encoded === undefined) return null;

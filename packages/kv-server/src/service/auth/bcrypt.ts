@@ -5,7 +5,10 @@ import { Worker } from 'node:worker_threads';
 
 declare const SEAWORTHY_BCRYPT_SOURCE: string | undefined;
 
-/** Each step doubles the work, and a verification delays all other logins. etcd's default is 10. */
+/**
+ * The highest bcrypt cost that is accepted. Each increment doubles the work, and a verification delays all other
+ * logins. etcd's default is 10.
+ */
 const MAX_COST = 14;
 const MIN_COST = 4;
 const HASH = /^\$2[aby]\$(\d\d)\$[./A-Za-z0-9]{53}$/;
@@ -18,8 +21,8 @@ export function whyUnusable(hash: string): string | null {
 }
 
 /**
- * Verifies a password as etcd does. It runs in a thread of its own: bcryptjs yields only every 100 ms, which
- * would delay heartbeats.
+ * Verifies a password against a bcrypt hash, as etcd does. The verification runs in a separate thread, because bcryptjs
+ * yields only every 100 ms, which would delay heartbeats.
  */
 export function fitsBcrypt(password: string, hash: string): Promise<boolean> {
   const program = `${librarySource()}

@@ -19,20 +19,17 @@ export interface Caller {
   readonly from: string;
   /** The HTTP `Authorization` header. */
   readonly authorization?: string | undefined;
-  /** Replaces `authorization`, which cannot hold a user name with a colon. */
+  /** An alternative to `authorization`, which cannot hold a user name that contains a colon. */
   readonly credentials?: readonly [user: string, password: string];
   /** The trace context that the client sent. */
   readonly trace?: TraceContext | undefined;
   /** The common name of a client certificate signed by a trusted authority. */
   readonly certificate?: string | undefined;
-  /**
-   * Whether a login that has expired still counts, as it does for the watches and lease renewals of etcd's
-   * clients.
-   */
+  /** Whether an expired login is still accepted, as it is for the watches and lease renewals of etcd's clients. */
   readonly outlivesLogin?: boolean;
-  /** The connection's credit, which tells light clients from bulk clients. */
+  /** The connection's credit, which is used to distinguish light clients from bulk clients. */
   readonly credit?: ClientCredit;
-  /** @internal The connection's account of unsent bytes. */
+  /** @internal Tracks the bytes that have not yet been sent on the connection. */
   readonly output?: OutputAccount | undefined;
 }
 
@@ -52,7 +49,8 @@ export function callerOf(request: IncomingMessage, door: Caller['door'] = 'http'
   const { headers, socket } = request;
   const trace = traceIn(headers['traceparent'] as string | undefined);
   const caller = { ...callerAt(socket, door), authorization: headers.authorization, trace };
-  // A browser presents its user's certificate on behalf of any page.
+  // Ignore the certificate if the request comes from a page of another origin, because a browser presents its user's
+  // certificate on behalf of any page.
   return isOfAllowedOrigin(request) ? { ...caller, certificate: undefined } : caller;
 }
 

@@ -14,15 +14,16 @@ const THIS_PROGRAM: Requester = ['', ''];
 export class TooManyPasswords extends Error {}
 
 /**
- * Hashes and verifies passwords. New hashes are of scrypt, those from etcd of bcrypt. Runs one at a time, so that guessing cannot starve disk I/O of the
- * thread pool, and queues requesters fairly, so that it cannot keep other clients from logging in.
+ * Hashes and verifies passwords. New hashes use scrypt, and hashes from etcd use bcrypt. Only one password is processed
+ * at a time, so that password guessing cannot occupy the thread pool that disk I/O needs. Requesters are queued fairly,
+ * so that guessing cannot keep other clients from logging in.
  */
 export class Passwords {
   #isRunning = false;
   /** Each callback receives true when it may run, or false if it was dropped from the queue. */
   readonly #waiting = new FairQueue<(isAdmitted: boolean) => void>(MAX_WAITING);
 
-  /** `salt`: 16 random bytes. */
+  /** Hashes a password. `salt` must be 16 random bytes. */
   async hash(password: string, salt: Uint8Array, requester: Requester = THIS_PROGRAM): Promise<string> {
     const { N, r, p } = COST;
     const key = await this.#run(requester, () => derive(password, salt, COST));

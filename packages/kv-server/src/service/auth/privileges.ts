@@ -18,7 +18,7 @@ export interface PrivilegesOptions {
   readonly audit: Audit | null;
   /** Read barrier: calls `run` once every acknowledged write is applied here, or `respond` with a refusal. */
   readonly whenUpToDate: (respond: ReplyCallback, run: () => void) => void;
-  /** Whether the access rules of this server are no older than before its start. */
+  /** Whether this server's access rules are at least as recent as they were before the server was last started. */
   readonly isCurrent?: () => boolean;
   /** Whether this server follows a leader, which may know of changes that are not applied here yet. */
   readonly follows: () => boolean;
@@ -60,12 +60,15 @@ export class Privileges {
     return await new Promise((resolve) => this.identify(caller, resolve));
   }
 
-  /** @internal {@link userOf} with a callback, which runs at once unless a password must be verified. */
+  /** @internal Like {@link userOf}, but with a callback, which runs at once unless a password must be verified. */
   identify(caller: Caller, done: (user: string | null) => void): void {
     this.#options.guard.authenticate(caller, (_, sender) => done(sender?.user ?? null));
   }
 
-  /** {@link userOf} for an explicit login: a failure is audited. Rejects if the password queue is full. */
+  /**
+   * Like {@link userOf}, but for an explicit login, so a failure is written to the audit log. Rejects if the password
+   * queue is full.
+   */
   async logIn(caller: Caller): Promise<string | null> {
     const { guard, audit } = this.#options;
     await this.requireCurrent();
@@ -84,14 +87,16 @@ export class Privileges {
     await settled((respond) => this.#options.whenUpToDate(respond, () => respond(DONE)));
   }
 
-  /** @internal Resolves if this server may answer from its own state, which it may not right after its start. */
+  /**
+   * @internal Resolves once this server may answer from its own state. Right after its start, it has to catch up first.
+   */
   async requireCurrent(): Promise<void> {
     if (this.#options.isCurrent?.() !== false) return;
     // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- each API maps refusals to its own errors
     await this.catchUp().catch(() => Promise.reject(NOT_CURRENT));
   }
 
-  /** @internal Resolves if the caller is any user, or access control is off. */
+  /** @internal Resolves if the caller is an authenticated user, or if access control is off. */
   async requireUser(caller: Caller): Promise<void> {
     await settled((respond) =>
       this.#options.guard.authenticate(caller, (why) =>
@@ -112,7 +117,8 @@ export class Privileges {
 
   /** @internal Carries out the action `what` on `subject` within the server's interceptors, which may refuse it. */
   intercept<Value>(caller: Caller, what: string, subject: string, act: () => Promise<Value>): Promise<Value> {
-    // A cluster without a leader must remain repairable, so nothing here waits for one.
+    // Mark the request as local, so that nothing here waits for a leader. A cluster without a leader must remain
+    // repairable.
     const request = { caller, name: what, subject, operations: [], isLocal: true };
     return this.interception?.around(request, act) ?? act();
   }
@@ -124,8 +130,8 @@ export class Privileges {
   async requireRoot(caller: Caller, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
     if (this.#options.isCurrent?.() === false) await this.requireCurrent();
-    // A follower may not know yet that access control is on. Without a leader it uses its local state, so
-    // that a cluster can be repaired.
+    // Catch up first, because a follower may not know yet that access control is on. If there is no leader, the
+    // follower uses its local state, so that the cluster can still be repaired.
     if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);
     if (!guard.isOn) return;
     const whenUpToDate = serializable
@@ -163,8 +169,8 @@ export class Privileges {
   }
 
   /**
-   * Makes the change for the embedding program, without authorisation. `caller` is used only for the audit
-   * log; null is the server itself.
+   * Makes the change on behalf of the embedding program, without authorisation. `caller` is used only for the audit
+   * log, where null stands for the server itself.
    */
   async change(caller: Caller | null, change: AccessChange): Promise<void> {
     await this.#write(caller, change, (respond) =>

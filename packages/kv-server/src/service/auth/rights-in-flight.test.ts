@@ -39,7 +39,7 @@ const codeOf = (reply: Reply): string => (reply.ok ? 'ok' : reply.refusal.code);
 /** A hash that is cheap to check and matches no known password. */
 const STORED = `scrypt$16$1$1$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
 
-/** `ann` may read and write the key `a`, and append to `w`. */
+/** Creates a service in which the user `ann` may read and write the key `a`, and append to `w`. */
 async function setUp(level = 5) {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
@@ -57,7 +57,7 @@ async function setUp(level = 5) {
   });
   service.attach(node);
   clock.runDeferred();
-  /** Lets the node work until a call has ended. */
+  /** Lets the node run until `call` has settled, and returns `ok` or the error code. */
   const outcomeOf = async (call: Promise<unknown>): Promise<string> => {
     const outcomes: string[] = [];
     call.then(
@@ -108,7 +108,7 @@ async function setUp(level = 5) {
 
 describe('access control while a request is in flight', () => {
   it.each([5, 4])(
-    'gives no other user a sequence number in a session that is being opened, at level %i',
+    'does not let another user take a sequence number in a session that is being opened, at level %i',
     async (level) => {
       const { machine, send, replies } = await setUp(level);
       const mark = { session: machine.lastIndex + 1, sequence: 1, floor: 1 };
@@ -119,7 +119,7 @@ describe('access control while a request is in flight', () => {
     },
   );
 
-  it('keeps a key that was put on a lease just before its revocation, also in one entry', async () => {
+  it('refuses to revoke a lease that has just gained a key which the user may not write, even within the same entry', async () => {
     const { machine, service, send, replies } = await setUp();
     await replies(send(txn({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANN));
     const sent: Promise<Reply>[] = [];
@@ -149,7 +149,7 @@ describe('access control while a request is in flight', () => {
   });
 
   it.each([5, 4])(
-    'does not make a stranger root whose request began before access control was on, at level %i',
+    'does not let an anonymous request that began before access control was turned on create a root user, at level %i',
     async (level) => {
       const { accounts, change, outcomeOf, machine } = await setUp(level);
       await change({ do: 'disable' });
@@ -170,7 +170,7 @@ describe('access control while a request is in flight', () => {
     );
   });
 
-  it('checks a wrong password once, whatever else changes meanwhile', async () => {
+  it('verifies a wrong password only once, even if other users change meanwhile', async () => {
     const { service, change } = await setUp();
     using fits = vi.spyOn(Passwords.prototype, 'fits');
     fits.mockImplementationOnce(() => change({ do: 'set-user', name: 'other' }).then(() => false));
@@ -190,13 +190,13 @@ describe.each([5, 4])('at level %i', (level) => {
     expect(records).toMatchObject([{ user: 'ann', op: 'set-user', result: 'permission_denied' }]);
   });
 
-  it('the last root keeps its last token', async () => {
+  it('the last token of the last root user cannot be deleted', async () => {
     const { accounts, outcomeOf } = await setUp(level);
     expect(await outcomeOf(accounts.deleteToken(ROOT, 'root'))).toBe('root_required');
   });
 });
 
-it('does not tell the length of a value to a user who appends to it', async () => {
+it('a refusal does not reveal the length of a value to a user who appends to it', async () => {
   const { send, replies } = await setUp();
   await replies(send({ op: 'put', key: text('w'), value: new Uint8Array(77) }, ROOT));
   const more = { key: text('w'), value: new Uint8Array(100) };
@@ -208,7 +208,7 @@ it('does not tell the length of a value to a user who appends to it', async () =
   expect(JSON.stringify(refused)).not.toContain('77');
 });
 
-it('checks a first login before the wrong passwords of another address', async () => {
+it('a login does not have to wait behind a queue of wrong passwords from another address', async () => {
   const { accounts } = await setUp();
   const outcomes: string[] = [];
   const logIn = (caller: Caller, name: string): Promise<unknown> =>
@@ -222,7 +222,7 @@ it('checks a first login before the wrong passwords of another address', async (
 });
 
 describe('the audit log', () => {
-  it('has every failed login, with the user if there is one', async () => {
+  it('records every failed login, with the claimed user if that user exists', async () => {
     const { accounts, service, records, outcomeOf } = await setUp();
     await outcomeOf(accounts.login(withPassword('ann', 'wrong'), 1_000));
     await outcomeOf(accounts.show({ ...STRANGER, authorization: 'Bearer ann.wrong' }));
@@ -238,7 +238,7 @@ describe('the audit log', () => {
     ]);
   });
 
-  it('has every backup, and who turned access control off', async () => {
+  it('records every backup, and who turned access control off', async () => {
     const { accounts, service, machine, clock, records, outcomeOf } = await setUp();
     const backups = new Backups(service, machine, clock, new SeededRandom(1));
     await outcomeOf(backups.begin(ANN, false));
@@ -255,7 +255,7 @@ describe('the audit log', () => {
 describe('a leader that does not know yet that it was deposed', () => {
   const write = (key: string): Request => ({ op: 'put', key: text(key), value: text('v') });
 
-  it('denies no write, since its successor may have issued the token or granted the right', async () => {
+  it('does not deny a write for lack of rights, because its successor may have issued the token or granted the right', async () => {
     const { node, send, replies } = await setUp();
     node.error = notLeader('n2');
     const newcomer: Caller = { ...STRANGER, authorization: 'Bearer new.secret' };
@@ -263,13 +263,13 @@ describe('a leader that does not know yet that it was deposed', () => {
     expect(answers.map(codeOf)).toEqual(['not_leader', 'not_leader']);
   });
 
-  it('lists no users, since its successor may have revoked the token', async () => {
+  it("refuses to list users, because its successor may have revoked the caller's token", async () => {
     const { node, accounts, outcomeOf } = await setUp();
     node.error = notLeader('n2');
     expect(await outcomeOf(accounts.users(ROOT))).toBe('not_leader');
   });
 
-  it('asks for a retry of a write whose right arrives with the read barrier', async () => {
+  it('asks the client to retry a write whose right is applied only during the read barrier', async () => {
     const { clock, node, service, send, replies } = await setUp();
     node.held = true;
     const permission = { key: btoa('b'), end: null, read: true, write: true };
@@ -284,7 +284,7 @@ describe('a leader that does not know yet that it was deposed', () => {
 });
 
 describe('a member that lags', () => {
-  it('judges the change of one’s own password in one state, if access control is turned on meanwhile', async () => {
+  it('lets a user change their own password, even if access control is turned on while the request is checked', async () => {
     const { node, service, accounts, outcomeOf, change } = await setUp();
     const password = await new Passwords().hash('second password', new Uint8Array(16));
     await change({ do: 'set-user', name: 'ann', password }, { do: 'disable' });
@@ -298,7 +298,7 @@ describe('a member that lags', () => {
     expect(await outcomeOf(accounts.setUser(withPassword('ann', 'second password'), own))).toBe('ok');
   });
 
-  it('lets a user change a password that it learns only by catching up', async () => {
+  it('lets a user change their password, even if the member learns the current password only by catching up', async () => {
     const { clock, node, service, accounts, outcomeOf } = await setUp();
     const password = await new Passwords().hash('second password', new Uint8Array(16));
     node.held = true;

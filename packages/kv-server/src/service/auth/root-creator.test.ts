@@ -24,14 +24,15 @@ function untilStatus(status: number, ...request: Parameters<typeof statusOf>): P
   return until(`${status} for ${request[1]}`, () => statusOf(...request), { accept: (it) => it === status });
 }
 
-it('a follower with a root password turns access control on, and serves no client before', async () => {
+it('a follower with a root password turns access control on, and serves no client until then', async () => {
   await cluster.setMembers('n1', 'n2');
   await Promise.all([cluster.start('n1'), cluster.start('n2')]);
   await cluster.leader();
   await until('both to have their data', () => [...cluster.servers.values()].every(({ node }) => node));
   await cluster.stop('n1', 'n2');
 
-  // Without a leader it cannot create the user, but could answer these from its own data.
+  // Without a leader, n2 cannot create the user root. It must still refuse these requests, although it could answer
+  // them from its own data.
   const n2 = await cluster.start('n2', { rootPassword, electionTimeoutMs: 600_000 });
   expect(await statusOf(n2, '/v1/kv/a?consistency=serializable')).toBe(503);
   expect(await statusOf(n2, '/v1/users')).toBe(503);
@@ -71,7 +72,7 @@ it('a root password changes nothing once there are users', async () => {
   expect(await (await fetch(`${server.clientUrl}/v1/users`)).text()).not.toContain('root');
 });
 
-it('the entry is as unreadable below level 5 as it is for earlier releases', () => {
+it('a "create-root" entry is unreadable below level 5, just as it is for earlier releases', () => {
   const entry = encodeAccess({ do: 'create-root', password: '' });
   expect(decodeAccess(entry, 4)).toBeNull();
   expect(decodeAccess(entry, 5)).toMatchObject({ change: { do: 'create-root' } });
@@ -84,13 +85,13 @@ it.each([
   ['\ufeffwith a byte order mark', undefined],
   ['U\0T\0F\0-\x001\x006\0', undefined],
   ['random \ufffd bytes', undefined],
-])('the file %j holds the password %j', (text, password) => {
+])('a password file with the text %j gives the password %j', (text, password) => {
   const complaints: string[] = [];
   expect(readRootPassword('f', () => text, complaints.push.bind(complaints))).toBe(password);
   expect(complaints).toHaveLength(password === undefined ? 1 : 0);
 });
 
-it("holds a login of etcd's API until the root user is created", async () => {
+it("the server delays a login through etcd's API until the root user has been created", async () => {
   await cluster.setMembers('n1');
   const server = await cluster.start('n1');
   await server.ready();

@@ -19,8 +19,9 @@ export interface RootCreatorOptions {
 }
 
 /**
- * Creates the user root and turns access control on, in one entry, if the cluster has no users. Until then
- * this node serves no client. Followers propose it too, as the leader may run without the password.
+ * Creates the user root and turns access control on, in a single entry, if the cluster has no users. Until then, this
+ * node serves no client. Followers propose the entry too, because the leader may have been started without the
+ * password.
  */
 export class RootCreator {
   readonly #options: RootCreatorOptions;
@@ -36,7 +37,7 @@ export class RootCreator {
   start(): void {
     if (this.#isStopped) return;
     this.#cancel = this.#options.clock.schedule(RETRY_MS, () => {
-      // A refusal means that there is no leader yet, or that another node was first.
+      // A refusal means that there is no leader yet, or that another node has already created the user.
       void this.#attempt()
         .catch(() => false)
         .then((isDone) => isDone || this.start());
@@ -48,7 +49,7 @@ export class RootCreator {
     this.#cancel();
   }
 
-  /** Resolves to whether the cluster had users. */
+  /** Makes one attempt. Resolves with whether the cluster already had users. */
   async #attempt(): Promise<boolean> {
     const { password, service, machine, random, onWarning } = this.#options;
     if (service.leader === null) return false;

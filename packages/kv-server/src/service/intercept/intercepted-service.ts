@@ -15,23 +15,26 @@ import type { ServerOperation } from './interceptor.ts';
 import { operationsOf } from './operations.ts';
 import { WriteOrder, type Turn } from './write-order.ts';
 
-/** What the interceptors are shown of a command. */
+/** The description of a command that the interceptors see. */
 interface Shown extends Omit<Intercepted, 'proceed' | 'stop'> {
   readonly isWrite: boolean;
 }
 
 const READS: ReadonlySet<Request['op']> = new Set<Request['op']>(['get', 'query', 'watch']);
 
-/** The service of a server. Without interceptors it is the plain one, which decodes and allocates nothing for them. */
+/**
+ * Creates the service of a server. Without interceptors, this is the plain `KvService`, which avoids the decoding and
+ * allocation that interceptors need.
+ */
 export function createService(options: KvServiceOptions & InterceptionOptions): KvService {
   return options.interceptors.length === 0 ? new KvService(options) : new InterceptedService(options);
 }
 
-/** Puts the interceptors before the two methods through which every API reaches the store. */
+/** A service that runs the interceptors before the two methods through which every API reaches the store. */
 class InterceptedService extends KvService {
   readonly #options: KvServiceOptions;
   readonly #interception: Interception;
-  /** By connection. */
+  /** The order of the writes of each connection. */
   readonly #orders = new WeakMap<object, WriteOrder>();
   /**
    * The watches that the interceptors have allowed. A watch that is served by polls is shown to them only at its
@@ -79,7 +82,8 @@ class InterceptedService extends KvService {
       ...shown,
       proceed: (report) => {
         this.#waiting--;
-        // Only the first report counts, so a refusal at the start takes the place of the success below.
+        // Only the first report counts. If the watch is refused at its start, that refusal therefore takes precedence
+        // over the success that is reported below.
         const follow: OnChanges = (reply, hasMore) => {
           if (!reply.ok) report(reply);
           onChanges(reply, hasMore);
@@ -109,7 +113,10 @@ class InterceptedService extends KvService {
     this.#interception.stop();
   }
 
-  /** Returns null if a command is not for the interceptors, or a refusal, which is counted, if it cannot reach them. */
+  /**
+   * Describes a command for the interceptors. Returns null if the command bypasses them. Returns a refusal, and counts
+   * it, if the command is rejected before it can reach them.
+   */
   #show(encoded: Uint8Array, context: RequestContext): Shown | ErrorReply | null {
     const caller = requireCaller(context);
     const { isIntercepted = false, retried, cursor, isWide = false, forwardWrites = false } = context;
@@ -132,7 +139,8 @@ class InterceptedService extends KvService {
     const isWrite = !READS.has(request.op);
     const isLocal = request.op === 'watch' || ('serializable' in request && request.serializable);
     const name = operations.length === 1 ? first.name : 'transaction';
-    // A follower that sends the client to the leader leaves the request to the leader's interceptors.
+    // If a follower redirects the client to the leader, the leader's interceptors will see the request, so this node's
+    // interceptors do not.
     const why = isWrite ? this.refuseUnread(0, 0, forwardWrites) : null;
     return why ?? { name, operations, caller, isLocal, isWrite };
   }
@@ -160,7 +168,7 @@ class InterceptedService extends KvService {
         done?.();
         respond(reply);
       };
-      // What has not begun by the client's deadline is not carried out.
+      // A request that has not begun by the client's deadline is not carried out.
       if (turn === undefined && isCancelled?.() === true) answer({ ok: false, refusal: CLIENT_GONE });
       else super.execute(encoded, answer, context);
     };
@@ -171,7 +179,8 @@ class InterceptedService extends KvService {
         turn?.leave();
         const end = (isApplied: boolean): void => {
           this.#waiting--;
-          // The session repeats its first answer, and writes nothing.
+          // If the write was already applied, executing it again only repeats the session's first answer, and writes
+          // nothing.
           if (isApplied) super.execute(encoded, respond, context);
           else this.#refuse(this.refused(why), encoded, respond, context);
         };
@@ -182,7 +191,10 @@ class InterceptedService extends KvService {
     });
   }
 
-  /** A refusal says that nothing was done, which is untrue of a retry whose first attempt was allowed, here or elsewhere. */
+  /**
+   * Finds out whether an earlier attempt of this write was applied. A refusal tells the client that nothing was done.
+   * That would be false for a retry whose first attempt was allowed, on this node or another.
+   */
   #findOutIfApplied(encoded: Uint8Array, done: (isApplied: boolean) => void): void {
     const { session, sequence } = decodeCommand(encoded);
     if (session === 0) return done(false);
@@ -191,7 +203,8 @@ class InterceptedService extends KvService {
   }
 
   #orderOf(caller: Caller): WriteOrder {
-    // A connection makes a new caller for a login or a trace, but keeps its credit.
+    // Identify the connection by its credit. A connection creates a new caller object for a login or a trace, but keeps
+    // the same credit.
     const connection = caller.credit ?? caller;
     let order = this.#orders.get(connection);
     if (order === undefined)

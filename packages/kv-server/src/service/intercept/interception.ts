@@ -1,7 +1,7 @@
 /*
- * Runs requests through a server's interceptors: it authenticates the caller, shows the request, and bounds the wait for
- * their decision. The answer to a request that has passed goes straight to the client. The interceptors only hear of it,
- * so none of them can delay it or make it wrong.
+ * Runs requests through a server's interceptors. This module authenticates the caller, shows the request to the
+ * interceptors, and limits the wait for their decision. The answer to an allowed request goes straight to the client.
+ * The interceptors are only notified of the answer, so they can neither delay nor alter it.
  */
 import { InterceptorChain, isRefusalRetryable, type ErrorReply, type Reply } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
@@ -13,11 +13,13 @@ import { NO_ANSWER, type Privileges } from '../auth/privileges.ts';
 import { isRefusal, refusal } from '../refusals.ts';
 import type { ServerCall, ServerInterceptor } from './interceptor.ts';
 
-/** The time that the interceptors of a request have to pass it on. It is well within a client's default timeout. */
+/**
+ * The time within which the interceptors must allow or refuse a request. It is well below a client's default timeout.
+ */
 export const DECISION_MS = 2000;
 /**
- * A native client gives up on a server that is silent for a second. It could then not trust a refusal from the next
- * server.
+ * The interval at which progress is signalled while the interceptors decide. A native client gives up on a server that
+ * is silent for a second. It could then not trust a refusal from the next server that it tries.
  */
 const PROGRESS_MS = 250;
 const MAX_MESSAGE = 400;
@@ -31,7 +33,7 @@ const TURNED_ON = refusal('busy', 'access control was turned on a moment ago; tr
 type Abandon = (why: ErrorReply) => void;
 type Result = Awaited<ReturnType<Parameters<ServerInterceptor>[1]>>;
 
-/** A request before its interceptors. Exactly one of `proceed` and `stop` is called. */
+/** A request that the interceptors have yet to decide on. Exactly one of `proceed` and `stop` is called. */
 export interface Intercepted extends Pick<ServerCall, 'name' | 'operations' | 'subject'> {
   readonly caller: Caller;
   /** Whether the request needs no leader. */
@@ -48,7 +50,7 @@ export interface InterceptionOptions {
   readonly onWarning: (warning: Warning) => void;
 }
 
-/** What `next` rejects with. */
+/** The error with which `next` rejects. */
 class RequestError extends Error {
   override readonly name = 'RequestError';
   readonly code: ErrorReply['code'];
@@ -63,7 +65,10 @@ export class Interception {
   readonly #options: InterceptionOptions;
   readonly #privileges: Privileges;
   readonly #count: (why: ErrorReply) => void;
-  /** For each request whose interceptors have not decided yet, the function that fails it, and its timer. */
+  /**
+   * The requests that the interceptors have not decided on yet. The function that fails a request is mapped to the
+   * function that cancels its timer.
+   */
   readonly #undecided = new Map<Abandon, Cancel | null>();
   #isStopped = false;
 
@@ -74,7 +79,10 @@ export class Interception {
     this.#count = count;
   }
 
-  /** Decides synchronously if the authentication and all interceptors do. */
+  /**
+   * Runs a request through the interceptors. The decision is synchronous if the authentication and all interceptors are
+   * synchronous.
+   */
   run(request: Intercepted): void {
     const { guard } = this.#privileges;
     const authenticate = (onDenied: (why: ErrorReply) => void): void =>
@@ -83,12 +91,16 @@ export class Interception {
       );
     authenticate((why) => {
       if (request.isLocal || isRefusalRetryable(why)) return request.stop(why);
-      // A denial is final, and this node may not know a new password yet.
+      // Catch up and try again before denying, because a denial is final, and this node may not know a new password
+      // yet.
       void this.#privileges.catchUp().then(() => authenticate(request.stop), request.stop);
     });
   }
 
-  /** {@link run} for a request that is no command. Rejects with an `ErrorReply` if `act` is not called. */
+  /**
+   * Like {@link run}, but for a request that is not a store command. Rejects with an `ErrorReply` if `act` is not
+   * called.
+   */
   async around<Value>(
     request: Omit<Intercepted, 'proceed' | 'stop'>,
     act: () => Promise<Value>,
@@ -114,7 +126,7 @@ export class Interception {
     );
   }
 
-  /** Fails the requests that wait for interceptors, so that these cannot hold up a stop. */
+  /** Fails the requests that are waiting for interceptors, so that the interceptors cannot delay the server's stop. */
   stop(): void {
     this.#isStopped = true;
     for (const fail of [...this.#undecided.keys()]) fail(STOPPING);
@@ -131,11 +143,13 @@ export class Interception {
     const abandon = (why: ErrorReply): void => chain.abandon(() => stop(why));
     const chain = new InterceptorChain<Result>({
       proceed: () => {
-        // The interceptors saw no user, so their decision does not apply now that the request has a user.
+        // Access control was turned on after the interceptors saw the request without a user, so their decision no
+        // longer applies.
         if (user === null && this.#privileges.guard.isOn) throw stop(TURNED_ON);
         this.#forget(abandon);
         return new Promise<Reply>((report) => request.proceed(report)).then(resultOf, (error: unknown) => {
-          // The chain would hide a fault of the service itself.
+          // Report the error here, because the chain of interceptors would otherwise hide a fault of the service
+          // itself.
           this.#options.onWarning({
             component: 'server',
             code: 'internal',
@@ -194,7 +208,10 @@ function resultOf(reply: Reply): Result {
   return { revision: reply.answer.revision };
 }
 
-/** Changes of members fail with errors of their own kinds, whose code an interceptor gets unchanged. */
+/**
+ * Converts an error to a refusal. Membership changes fail with their own kinds of error, whose code is passed to the
+ * interceptors unchanged.
+ */
 function refusalFor(error: unknown): ErrorReply {
   if (isRefusal(error)) return error;
   const { code = 'internal', message = 'the request failed' } = error as Partial<ErrorReply>;

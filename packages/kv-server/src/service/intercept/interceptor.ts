@@ -25,36 +25,39 @@ export interface ServerOperation {
     | 'compact';
   /** The key, or the first key of a range, as text. Bytes that are not UTF-8 appear as U+FFFD. */
   readonly key?: string;
-  /** Of a range: the first key after it, or an empty text if the range has no end. */
+  /** For a range, the first key after the range, or an empty string if the range has no end. */
   readonly end?: string;
   /** A new copy of the bytes of `key`. */
   readonly keyBytes?: Uint8Array;
   /** A new copy of the bytes of `end`. */
   readonly endBytes?: Uint8Array;
-  /** Of `put` and `append`: a new copy of the bytes to write. */
+  /** For `put` and `append`, a new copy of the bytes to write. */
   readonly value?: Uint8Array;
-  /** Of `increment`: the number to add. */
+  /** For `increment`, the number to add. */
   readonly by?: number;
   /** The lease that the operation names, if any. */
   readonly lease?: number;
-  /** Of `grant`: the lease's time to live. */
+  /** For `grant`, the lease's time to live. */
   readonly ttlMs?: number;
-  /** Of `compact`: the first revision to keep. */
+  /** For `compact`, the first revision to keep. */
   readonly revision?: number;
 }
 
-/** A request, as the interceptors of the node that receives it see it. */
+/** A request, as it is shown to the interceptors on the node that receives it. */
 export interface ServerCall {
   /**
-   * The name of its only operation, or else `transaction`. An administrative request has its name in the audit log, such
-   * as `set-user` or `member-remove`.
+   * The name of the request's operation if it has exactly one, and otherwise `transaction`. An administrative request
+   * has the same name as in the audit log, such as `set-user` or `member-remove`.
    */
   readonly name: string;
   /** The `key` of every operation that has one. */
   readonly keys: readonly string[];
-  /** All operations that the request may carry out. Of a transaction: its conditions and both branches, at any depth. */
+  /**
+   * All operations that the request may carry out. For a transaction, these are its conditions and the operations of
+   * both branches, at any depth.
+   */
   readonly operations: readonly ServerOperation[];
-  /** Of an administrative request: the user, role, token, member or alarm that it concerns, if any. */
+  /** For an administrative request, the user, role, token, member or alarm that it concerns, if any. */
   readonly subject?: string;
   readonly caller: {
     /** The authenticated user; null while access control is off. */
@@ -69,9 +72,10 @@ export interface ServerCall {
 }
 
 /**
- * Wraps a request after authentication and before anything is proposed. `next` runs the remaining interceptors and the
- * request. It resolves with the store's revision, which is 0 for an administrative request and the start of a watch, or
- * rejects with an error that has a `code`. What the interceptor does after `next` does not change the answer.
+ * Wraps a request after authentication and before anything is proposed. `next` runs the remaining interceptors and then
+ * the request. It resolves with the store's revision, or with 0 for an administrative request and for the start of a
+ * watch. If the request fails, `next` rejects with an error that has a `code`. Whatever the interceptor does after
+ * `next` does not change the answer.
  */
 export type ServerInterceptor = (
   call: ServerCall,

@@ -1,6 +1,6 @@
 /*
- * Describes a command to interceptors. The description is decoded from the very bytes that will be proposed, and it is
- * frozen and hands out only copies of them, so every interceptor sees what will be carried out.
+ * Describes a command to interceptors. The description is decoded from the exact bytes that will be proposed. It is
+ * frozen, and hands out only copies of those bytes, so every interceptor sees exactly what will be carried out.
  */
 import {
   decodeTransaction,
@@ -59,8 +59,8 @@ export function onRange(name: ServerOperation['name'], range: KeyRange): ServerO
 }
 
 /**
- * The operations of a request; none if it only manages a session, asks for the revision or is a heartbeat. Throws a
- * `WireError` if its body is invalid.
+ * The operations of a request. The list is empty if the request only manages a session, asks for the revision, or is a
+ * heartbeat. Throws a `WireError` if the request's body is invalid.
  */
 export function operationsOf(request: Request, limits: Limits, isWide: boolean): ServerOperation[] {
   switch (request.op) {
@@ -80,7 +80,8 @@ export function operationsOf(request: Request, limits: Limits, isWide: boolean):
       return operationsIn(decodeTransaction(request.body, limits, isWide ? WIDE_SHAPE : NATIVE_SHAPE));
     case 'watch': {
       const { range, only, since, previous, stays = false } = decodeWatch(request.body, limits);
-      // The client library polls for this twice a second while it watches, and at once again after a refusal.
+      // Hide heartbeats from the interceptors. While the client library watches, it sends this poll twice a second, and
+      // repeats it immediately after a refusal.
       const isOfKeyZero = range.end === null && range.key.length === 1 && range.key[0] === 0;
       const isHeartbeat = isOfKeyZero && only === 'deletes' && since === 0 && !previous && !stays;
       return isHeartbeat ? [] : [onRange('watch', range)];

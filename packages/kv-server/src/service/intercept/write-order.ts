@@ -2,7 +2,7 @@ import type { Clock } from '@seaworthy/core';
 
 type Submit = (done: () => void) => void;
 
-/** A write's place among those of its connection. */
+/** A write's place in the order of its connection's writes. */
 export interface Turn {
   /** Runs `submit` after the earlier writes. `submit` must call `done` when the write is answered. */
   readonly take: (submit: Submit) => void;
@@ -11,14 +11,17 @@ export interface Turn {
 }
 
 interface Place {
-  /** Undefined while the interceptors decide, and null if they have refused. */
+  /**
+   * The function that submits the write. It is undefined while the interceptors decide, and null if they have refused
+   * the write.
+   */
   submit?: Submit | null;
 }
 
 /**
- * Submits the writes of one connection in the order of their arrival, although their interceptors take different
- * times. The service keeps the order only within a batch, because a later batch may take a faster lane. So a write
- * that had to wait here also waits until the batch before it is answered.
+ * Submits the writes of one connection in the order of their arrival, even if their interceptors take different amounts
+ * of time. The service preserves the order only within a batch, because a later batch may take a faster lane. A write
+ * that had to wait here therefore also waits until the previous batch has been answered.
  */
 export class WriteOrder {
   readonly #clock: Clock;
@@ -27,13 +30,16 @@ export class WriteOrder {
   #unanswered = 0;
   #isFlushDue = false;
 
-  /** `together` makes one batch of the writes that its argument submits. */
+  /** `together` calls its argument, and combines the writes that the argument submits into one batch. */
   constructor(clock: Clock, together: (hand: () => void) => void) {
     this.#clock = clock;
     this.#together = together;
   }
 
-  /** Calls `decide` with the next place. A write that is allowed within that call, and is first, stays in its batch. */
+  /**
+   * Calls `decide` with the next place in the order. If no earlier write is waiting and the write is allowed
+   * synchronously, it is submitted at once, as part of its original batch.
+   */
   enter(decide: (turn: Turn) => void): void {
     const place: Place = {};
     let isImmediate = this.#places.push(place) === 1;

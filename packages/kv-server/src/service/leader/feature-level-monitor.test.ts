@@ -29,7 +29,7 @@ it('a cluster uses new features and their settings once all of its members suppo
     clock.runDeferred();
   };
   ask();
-  // A later release may be among the members.
+  // The members may support a level that this release does not know.
   known = 9;
   clock.advance(300);
   expect([machine.level, machine.settings]).toEqual([NEWEST_LEVEL, settings]);
@@ -37,7 +37,7 @@ it('a cluster uses new features and their settings once all of its members suppo
   expect(replies).toMatchObject([{ refusal: { code: 'upgrade_incomplete' } }, { ok: true }]);
 });
 
-it('a leader proposes limits again when the members change, and only what their feature level knows', () => {
+it('a leader proposes new limits when the members change, but only the settings that their feature level supports', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   let [known, quotaBytes, checks] = [4, 100, 0];
@@ -70,7 +70,7 @@ it('a leader proposes limits again when the members change, and only what their 
   expect(checks).toBe(0);
 });
 
-it('a server that has no leader redirects requests of a newer feature level: it may only be waiting to be added', () => {
+it('a server without a leader redirects requests that need a newer feature level, because it may just be waiting to be added', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   const options = { stateMachine: machine, clock, limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS };

@@ -11,11 +11,11 @@ const REFIT_MS = 1_000;
 export interface FeatureLevelMonitorOptions {
   readonly stateMachine: KvStateMachine;
   readonly clock: Clock;
-  /** What this node proposes for all replicas whenever it leads. */
+  /** The settings that this node proposes for all replicas whenever it is the leader. */
   readonly settings: Settings;
   /** Fills in the limits that depend on the current members. Default: `settings` apply unchanged. */
   readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
-  /** The feature level that all members know. */
+  /** The highest feature level that all members support. */
   readonly memberLevel: () => number;
 }
 

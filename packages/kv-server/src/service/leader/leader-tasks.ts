@@ -6,7 +6,10 @@ import { FeatureLevelMonitor } from './feature-level-monitor.ts';
 import { LogTimeTicker } from './log-time-ticker.ts';
 import { LogTime } from './log-time.ts';
 
-/** What a server does only while it leads: it keeps the log time, and replicates its settings and the feature level. */
+/**
+ * The tasks that a server performs only while it is the leader. It advances the log time, and replicates its settings
+ * and the feature level.
+ */
 export class LeaderTasks {
   readonly #options: KvServiceOptions;
   readonly #logTime: LogTime;

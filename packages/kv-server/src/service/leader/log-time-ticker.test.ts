@@ -37,7 +37,7 @@ it.each([
   expect(written).toEqual(expected);
 });
 
-it('follows a session TTL that is applied after the election, until it stops', () => {
+it('the ticker adapts to a session TTL that is applied after the election, but not after the ticker has stopped', () => {
   const clock = new VirtualClock();
   const machine = { access: { users: { size: 0 } }, sessions: 1, logTime: 0, settings: INITIAL_SETTINGS };
   const stateMachine = machine as KvStateMachine;
@@ -60,7 +60,7 @@ it('follows a session TTL that is applied after the election, until it stops', (
 it.each([
   [400, true],
   [1, false],
-])('an idle leader with %i MiB of history lets it expire: %s', (mebibytes, expected) => {
+])('an idle leader with %i MiB of history writes the time so that the history expires: %s', (mebibytes, expected) => {
   const clock = new VirtualClock();
   const store = { historyBytes: mebibytes * 1_048_576 };
   const machine = { access: { users: { size: 0 } }, logTime: 0, settings: INITIAL_SETTINGS, store };
@@ -75,7 +75,7 @@ it.each([
   expect(hasWritten).toBe(expected);
 });
 
-it.each([0, 1])('with %i users, only an entry that brings an earlier deadline sets a timer', (size) => {
+it.each([0, 1])('with %i users, the ticker sets a new timer only if an applied entry brings the deadline forward', (size) => {
   const clock = new VirtualClock();
   const machine = {
     access: { users: { size } },

@@ -2,22 +2,27 @@ import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
-/** Checks of the log time per session TTL. */
+/** The number of times that the log time is checked within one session TTL. */
 const CHECKS_PER_SESSION = 4;
 const MIN_CHECK_MS = 1_000;
 const MAX_CHECK_MS = 3_600_000;
 /** The maximum delay of a lease's expiry. */
 const LEASE_CHECK_MS = 100;
 /**
- * Time that is not yet in the log is lost with the leader; this bounds how much a failover extends a lease.
+ * While leases exist, the time is written to the log at least this often. Time that is not yet in the log is lost if
+ * the leader fails, so this limits how much a failover extends a lease.
  */
 const MAX_UNWRITTEN_MS = 2_000;
 /**
- * A forwarded token starts at the newest log time; this bounds how early it may expire, and how late any
- * token may.
+ * While users exist, the time is written to the log at least this often. The lifetime of a token whose creation was
+ * forwarded starts at the newest log time. This interval therefore limits how early such a token can expire, and how
+ * late any token can expire.
  */
 const TOKEN_UNWRITTEN_MS = 10_000;
-/** A smaller history is not worth entries of its own. It expires with the next writes. */
+/**
+ * Only a history of at least this size gets log entries just to make it expire. A smaller history expires with the next
+ * writes.
+ */
 const LARGE_HISTORY_BYTES = 16 * 1_048_576;
 
 export interface LogTimeTickerOptions {
@@ -30,20 +35,26 @@ export interface LogTimeTickerOptions {
 }
 
 /**
- * Advances the log time when no write does; writes forwarded by followers carry no time. Sessions, leases
- * and a large history then expire on time, and the leader's time is never far ahead of the log's, so that a failover loses little
- * of it.
+ * Advances the log time when no write does so. Writes that followers forward do not advance it, because they carry no
+ * time. The ticker makes sessions, leases and a large history expire on time. It also keeps the leader's time from
+ * running far ahead of the log, so that little time is lost in a failover.
  */
 export class LogTimeTicker {
   readonly #options: LogTimeTickerOptions;
   #cancelCheck: Cancel = () => undefined;
   #cancelLeaseCheck: Cancel = () => undefined;
   #seen = 0;
-  /** The TTL by which the next session check was timed; null while stopped. A leader's settings apply only after its election. */
+  /**
+   * The session TTL on which the timing of the next session check is based, or null while the ticker is stopped. The
+   * TTL may still change, because a leader's settings are applied only after its election.
+   */
   #sessionTtlMs: number | null = null;
-  /** Whether an entry of the lease check is in flight. */
+  /** Whether an entry that the lease check proposed is in flight. */
   #isWriting = false;
-  /** The monotonic time of the next lease check if that is far off, so that an entry may bring an earlier deadline. */
+  /**
+   * The monotonic time of the next lease check, if that check is far off. It is kept because an applied entry may
+   * require an earlier check.
+   */
   #wakeAt: number | null = null;
 
   constructor(options: LogTimeTickerOptions) {
@@ -53,7 +64,7 @@ export class LogTimeTicker {
       if (this.#sessionTtlMs !== null && sessionTtlMs < this.#sessionTtlMs) this.#checkSessions();
       if (this.#wakeAt === null) return;
       const sleepMs = this.#wakeAt - options.clock.monotonicNow();
-      // The two clocks are read at different moments.
+      // Allow a tolerance of one millisecond, because the two clocks are read at different moments.
       if (this.#writeAt - options.now() < sleepMs - 1) this.#checkLeases();
     };
   }
@@ -86,7 +97,7 @@ export class LogTimeTicker {
     });
   }
 
-  /** The log time at which the leader must write an entry, unless a client does. */
+  /** The log time at which the leader must write an entry, unless a client writes first. */
   get #writeAt(): number {
     const { dueAt, leases, logTime, access } = this.#options.stateMachine;
     if (leases > 0) return Math.min(dueAt, logTime + MAX_UNWRITTEN_MS);

@@ -1,9 +1,9 @@
 import type { Clock } from '@seaworthy/core';
 
 /**
- * The time that a leader stamps on log entries, in milliseconds: the newest time in the log, plus the
- * monotonic time since this node became leader. Wall-clock time plays no part, so a clock jump expires no
- * session; time without a leader does not count, so an outage expires none either.
+ * The time that a leader stamps on log entries, in milliseconds. It is the newest time in the log, plus the monotonic
+ * time since this node became the leader. The wall clock is not used, so a clock jump cannot expire a session. Time
+ * without a leader is not counted, so an outage cannot expire a session either.
  */
 export class LogTime {
   readonly #clock: Clock;
@@ -24,7 +24,8 @@ export class LogTime {
   stamp(newest: number): number {
     const now = this.#clock.monotonicNow();
     const time = this.#base + (now - this.#since);
-    // Entries of an earlier leader may be applied only after this one began.
+    // The log may be ahead of this time, because entries of an earlier leader can still be applied after this node
+    // became the leader.
     if (newest <= time) return time;
     this.begin(newest, now);
     return newest;

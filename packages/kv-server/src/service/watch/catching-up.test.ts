@@ -47,7 +47,7 @@ function setUp() {
     );
     return heard;
   };
-  /** Counts the changes that are looked at. A spy would remember each call. */
+  /** Counts the changes that are examined. A spy is not used because it would record every call. */
   const countReads = (): { count: number } => {
     const reads = { count: 0 };
     const locationAt = store.journal.locationAt.bind(store.journal);
@@ -79,7 +79,7 @@ it('watches that resume one after another, from different revisions, share the w
   expect(reads.count).toBeLessThan(10_000);
 });
 
-it('a page is no longer than it was measured to be, also while the history is being indexed', () => {
+it('a page of changes is never longer than it was measured to be, even while the history is being indexed', () => {
   const { store, write } = setUp();
   for (let round = 0; round < 50; round++) write(100, keyOf);
   write(1, () => 'quiet');
@@ -90,7 +90,7 @@ it('a page is no longer than it was measured to be, also while the history is be
   }
 });
 
-it('watches of single keys do not each go through a large revision', () => {
+it('watches of single keys do not each scan all changes of a large revision', () => {
   const { clock, write, watch, countReads } = setUp();
   const all = Array.from({ length: 500 }, (_, number) => watch(rangeOf(keyOf(10 * number), null), 0));
   write(5_000, keyOf);
@@ -100,7 +100,7 @@ it('watches of single keys do not each go through a large revision', () => {
   expect(reads.count).toBeLessThan(30 * 5_000);
 });
 
-it('watches that resume a few large revisions back do not all catch up in one tick', () => {
+it('watches that resume from a few large revisions ago do not all catch up in the same tick', () => {
   const { clock, write, watch, countReads } = setUp();
   write(1_000, keyOf);
   const reads = countReads();
@@ -111,7 +111,7 @@ it('watches that resume a few large revisions back do not all catch up in one ti
   expect(all.flat()).toHaveLength(3);
 });
 
-it('each watch gets its changes once and in order, beside slow ones, writes and compaction', () => {
+it('each watch gets its changes once and in order, despite slow watches, concurrent writes and compaction', () => {
   const { clock, store, changes, write, watch } = setUp();
   const random = new SeededRandom(1);
   const below = (limit: number): number => random.uint32() % limit;

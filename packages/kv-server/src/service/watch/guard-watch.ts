@@ -3,8 +3,8 @@ import type { ErrorReply } from '@seaworthy/client/wire';
 import type { OnChanges, OpenWatch } from './watches.ts';
 
 /**
- * Opens a watch whose permission is checked before each answer; the first denial replaces that answer and
- * ends it.
+ * Opens a watch whose permission is checked before each answer. The first denial replaces that answer and ends the
+ * watch.
  */
 export function guardWatch(
   judge: (done: (denied: ErrorReply | null) => void) => void,
@@ -12,7 +12,8 @@ export function guardWatch(
   onChanges: OnChanges,
 ): OpenWatch {
   let open: OpenWatch | null = null;
-  // A denial is final even if the permission returns, because an answer after a withheld answer would hide the gap.
+  // A denial is final even if the permission is granted again. A later answer would hide from the client that an
+  // earlier answer was withheld.
   let why: ErrorReply | null = null;
   open = begin((reply, hasMore) =>
     judge((denied) => {

@@ -65,7 +65,7 @@ describe('a watch that waits for its client', () => {
     return { clock, store, write, watch };
   }
 
-  it('gets the changes that are compacted meanwhile, while a new watch is refused them', () => {
+  it('gets the changes that are compacted meanwhile, although a new watch for the same changes is refused', () => {
     const { clock, store, watch } = setUp(10_000_000);
     const accepted = watch(1);
     compactAll(store);
@@ -77,7 +77,7 @@ describe('a watch that waits for its client', () => {
     expect(store.journal.passedCost).toBe(0);
   });
 
-  it('keeps no more than the allowed bytes, which go to the watches that lag least', () => {
+  it('holds no more history than the limit allows, and the watches that lag least have priority', () => {
     const { store, write, watch } = setUp(3_000_000);
     const [far, near] = [watch(1), watch(20)];
     for (let round = 0; round < 20; round++) {
@@ -88,7 +88,7 @@ describe('a watch that waits for its client', () => {
     expect([far.readAll(), near.readAll()]).toEqual([['compacted'], upTo(40).slice(19)]);
   });
 
-  it('keeps nothing once it has taken nothing for a minute', () => {
+  it('stops holding history once it has read nothing for a minute', () => {
     const { clock, store, watch } = setUp(10_000_000);
     const stalled = watch(1);
     compactAll(store);
@@ -97,7 +97,7 @@ describe('a watch that waits for its client', () => {
     expect([store.journal.passedCost, stalled.readAll()]).toEqual([0, ['compacted']]);
   });
 
-  it('keeps nothing after its end', () => {
+  it('holds no history after it has ended', () => {
     const { store, watch } = setUp(10_000_000);
     watch(1).end();
     compactAll(store);

@@ -1,26 +1,27 @@
 /*
- * A watch that was accepted must get its changes, although a compaction may come before its turn: thousands resume at once
- * after a failover. A compaction only marks changes as forgotten, so this replica can delay freeing them until its watches
- * have read them. New reads and watches are refused as on every other replica. The delay is bounded in bytes and in time,
- * so a slow reader cannot fill the memory.
+ * A watch that was accepted must get its changes, even if a compaction happens before its turn to read. That can easily
+ * happen, because thousands of watches resume at once after a failover. A compaction only marks changes as forgotten,
+ * so this replica can delay freeing them until its watches have read them. New reads and watches of those revisions are
+ * refused, as on every other replica. The delay is limited in bytes and in time, so a slow reader cannot fill the
+ * memory.
  */
 import type { Cancel, Clock } from '@seaworthy/core';
 
 import type { WatchHold } from '../../machine/keys/watch-hold.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
-/** How long compacted changes are kept for a watch that takes none of them. */
+/** How long compacted changes are kept for a watch that reads none of them. */
 export const MAX_HOLD_MS = 60_000;
 const REVIEW_MS = 250;
 
 interface Reader {
-  /** The first revision whose changes it lacks. */
+  /** The first revision whose changes the reader has not received yet. */
   readonly since: number;
 }
 
 /**
- * The place of an accepted watch while it is not open in the service: before it opens, or between two polls. Its owner
- * passes it with each request, and closes it in the end.
+ * The position of an accepted watch while the watch is not open in the service, which is the case before it opens and
+ * between two polls. The cursor's owner passes it with each request, and closes it when the watch ends.
  */
 export class WatchCursor implements Reader {
   /** Infinity until the service has accepted the watch. */
@@ -36,7 +37,10 @@ export class WatchCursor implements Reader {
     (this.#holds = holds).add(this);
   }
 
-  /** Ends a poll when the cursor is closed. It would otherwise keep the connection of a client that has left until its time is up. */
+  /**
+   * Registers a poll, which is ended when the cursor is closed. Otherwise, the poll would keep the connection of a
+   * departed client until the poll times out.
+   */
   follow(endPoll: () => void): void {
     if (this.#isClosed) endPoll();
     else this.#endPoll = endPoll;
@@ -50,20 +54,25 @@ export class WatchCursor implements Reader {
   }
 }
 
-/** The watches that have changes to read, and what the store keeps for them. */
+/** Tracks the watches that still have changes to read, and the history that the store keeps for them. */
 export class HistoryHolds implements WatchHold {
-  /** May be too low until the next review. */
+  /**
+   * The compacted changes after this revision are kept. The value may be too low until the next review of the readers.
+   */
   after = Infinity;
   maxBytes = 0;
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
   readonly #allowedBytes: () => number;
   readonly #beforeForget: (revision: number) => void;
-  /** With the time at which a review first found each one behind a compaction. */
+  /** The readers, each with the time at which a review first found it lagging behind a compaction. */
   readonly #readers = new Map<Reader, number>();
   #cancelReview: Cancel | null = null;
 
-  /** `beforeForget` may add the readers that a compaction up to its revision concerns. */
+  /**
+   * `beforeForget` is called with the revision of a compaction, and may add the readers that the compaction would
+   * affect.
+   */
   constructor(
     clock: Clock,
     machine: KvStateMachine,
@@ -92,7 +101,10 @@ export class HistoryHolds implements WatchHold {
     this.#reviewIfHolding(revision);
   }
 
-  /** The store may compact at every write, so the pass over the readers is left to a timer. */
+  /**
+   * Schedules a review of the readers if history is being held. The review is left to a timer, because the store may
+   * compact at every write.
+   */
   #reviewIfHolding(compacted: number): void {
     if (this.after >= compacted || this.#cancelReview !== null) return;
     this.maxBytes = this.#allowedBytes();

@@ -54,7 +54,7 @@ function told([reply]: readonly Reply[]): unknown {
 }
 
 describe('a watch of one key', () => {
-  it('receives its change, however many changes of others came first', () => {
+  it("receives the key's change, however many changes of other keys came first", () => {
     const { clock, run, watch } = setUp();
     const replies = watch();
     for (let round = 0; round < 25_000; round++) {
@@ -68,7 +68,7 @@ describe('a watch of one key', () => {
     expect(told(replies)).toEqual({ revisions: [25_002], through: 25_002 });
   });
 
-  it('gets no progress past changes that were not examined', () => {
+  it('gets no progress notification beyond changes that have not been examined yet', () => {
     const { clock, run, watch } = setUp();
     const replies = watch({ only: 'deletes' });
     // All of these changes are applied in one tick.

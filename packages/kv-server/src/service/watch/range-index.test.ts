@@ -10,7 +10,7 @@ function near<Item>(index: RangeIndex<Item>, key: string): Item[] {
   return items;
 }
 
-it('finds every range that contains a key, until it is deleted', () => {
+it('the range index finds every range that contains a key, until that range is deleted', () => {
   const keys = ['', 'a', 'aa', 'ab', 'abc', 'b', 'a'.repeat(9_000), 'a'.repeat(9_001)];
   const pairs = keys.flatMap((from) => keys.map((to) => [from, to] as const));
   const index = new RangeIndex<readonly [string, string]>();
@@ -23,7 +23,7 @@ it('finds every range that contains a key, until it is deleted', () => {
   expect(index.lookUps).toBe(0);
 });
 
-it('visits few of 10,000 narrow ranges', () => {
+it('the range index visits only a few of 10,000 narrow ranges to look up a key', () => {
   const index = new RangeIndex<number>();
   for (let at = 10_000; at < 20_000; at++) index.add(rangeOf(`jobs/${at}`, `jobs/${at + 3}`), at);
   expect(near(index, 'jobs/15555').length).toBeLessThan(100);

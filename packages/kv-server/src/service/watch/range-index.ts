@@ -2,18 +2,18 @@ import type { KeyRange } from '@seaworthy/client/wire';
 
 import { keyToString } from '../../machine/bytes.ts';
 
-/** Bounds the look-ups for one key. */
+/** The maximum length of an indexed prefix. It limits the number of look-ups for one key. */
 const MAX_PREFIX_BYTES = 256;
 
 /**
- * Finds the ranges that may contain a key, by the common prefix of their bounds. A semaphore's waiters watch thousands
- * of narrow ranges, and a change must not be compared with them all.
+ * Finds the ranges that may contain a key, by the common prefix of each range's bounds. The waiters of a semaphore
+ * watch thousands of narrow ranges, and comparing each change with all of them would be too slow.
  */
 export class RangeIndex<Item> {
-  /** By the length of the prefix, and then by the prefix. */
+  /** The items, indexed first by the length of the prefix and then by the prefix itself. */
   readonly #items = new Map<number, Map<string, Set<Item>>>();
 
-  /** The look-ups that a key takes. */
+  /** The number of look-ups that are needed for one key. */
   get lookUps(): number {
     return this.#items.size;
   }
@@ -34,7 +34,7 @@ export class RangeIndex<Item> {
     if (byPrefix?.size === 0) this.#items.delete(prefix.length);
   }
 
-  /** Visits the items of all ranges that contain the key, and of some nearby. */
+  /** Visits the items of all ranges that contain the key. It may also visit the items of some nearby ranges. */
   forEachNear(key: Uint8Array, visit: (item: Item) => void): void {
     if (this.#items.size === 0) return;
     const head = keyToString(key.subarray(0, MAX_PREFIX_BYTES));

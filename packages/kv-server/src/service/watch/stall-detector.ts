@@ -12,19 +12,19 @@ export interface StallDetectorOptions {
   /** The index up to which this node has applied the log. */
   readonly applied: () => number;
   /**
-   * Calls `done` with true once this node has applied all that the leader had committed (ReadIndex, thesis
+   * Calls `done` with true once this node has applied all entries that the leader had committed (ReadIndex, thesis
    * §6.4).
    */
   readonly catchUp: (done: (hasCaughtUp: boolean) => void) => void;
-  /** Whether any watch depends on the result. An idle node sends the leader no requests. */
+  /** Whether any watch depends on the result. If none does, the node sends no requests to the leader. */
   readonly isNeeded: () => boolean;
   readonly onChange: (isStalled: boolean) => void;
 }
 
 /**
- * Stall detection. A follower may receive heartbeats and yet apply nothing: its disk is full, or its own
- * messages are lost. To a watch that looks like a quiet store, and only the leader's commit index tells the
- * two apart.
+ * Detects that a follower has stalled. A follower may receive heartbeats and yet apply nothing, because its disk is
+ * full or its own messages are lost. To a watch, that looks like a store without writes. Only the leader's commit index
+ * can distinguish the two cases.
  */
 export class StallDetector {
   readonly #options: StallDetectorOptions;
@@ -37,7 +37,7 @@ export class StallDetector {
     this.#options = options;
   }
 
-  /** Checks periodically, for as long as that is needed or the node is stalled. */
+  /** Starts periodic checks, which continue for as long as a watch needs them or the node is stalled. */
   start(): void {
     this.#cancel ??= this.#options.clock.schedule(CHECK_MS, () => this.#check());
   }

@@ -5,7 +5,7 @@ import { keptBytes } from '@seaworthy/core';
 export interface WatchPage {
   /** The first revision that the page covers. */
   readonly since: number;
-  /** The store's revision when it was read. */
+  /** The store's revision at the time when the page was read. */
   readonly revision: number;
   /** The page holds all changes up to this revision. */
   readonly through: number;
@@ -18,9 +18,9 @@ export interface WatchPage {
 
 /** The cache's capacity. */
 const MAX_BYTES = 8 * 1_048_576;
-/** The objects of a page, and its entries in the maps. */
+/** The memory overhead of a cached page: its objects, and its entries in the maps. */
 const PAGE_BYTES = 768;
-/** A stale page below this size is not reused: a lagging watch is better served by one large page. */
+/** A stale page below this size is not reused, because a lagging watch is better served by one large page. */
 const WORTHWHILE_BYTES = 16_384;
 
 interface CachedPage<Group> {
@@ -30,24 +30,31 @@ interface CachedPage<Group> {
   keptBytes: number;
 }
 
-/** By the `result` of a cached page. */
+/** Maps the `result` of each cached page to the function that charges additional memory to that page. */
 const chargers = new WeakMap<Uint8Array, (bytes: number) => void>();
 
-/** Counts memory that lives as long as the `result` of a page, such as its encoding for another API, as part of the page. */
+/**
+ * Charges additional memory to a page. Use it for data that lives as long as the page's `result`, such as its encoding
+ * for another API.
+ */
 export function chargeToPage(result: Uint8Array, bytes: number): void {
   chargers.get(result)?.(bytes);
 }
 
 /**
- * Caches recent pages, so that the watches of a `Group`, which want the same changes, share one encoding. The page in
- * use stays even if it exceeds the capacity on its own, because each watch would otherwise hold a copy of it.
+ * Caches recent pages, so that the watches of a `Group`, which all want the same changes, share one encoding. The page
+ * that is in use stays cached even if it exceeds the capacity on its own, because each watch would otherwise hold its
+ * own copy.
  */
 export class WatchPageCache<Group extends object> {
-  /** The oldest first. */
+  /** The cached pages, oldest first. */
   readonly #pages = new Set<CachedPage<Group>>();
   readonly #bySince = new Map<Group, Map<number, CachedPage<Group>>>();
   #bytes = 0;
-  /** The page in use. Also a fast path: thousands of watches may request the same page in a row. */
+  /**
+   * The page that is in use. It also serves as a fast path, because thousands of watches may request the same page in a
+   * row.
+   */
   #latest: CachedPage<Group> | null = null;
 
   /** Whether a page is kept only because it is in use. */
@@ -90,7 +97,7 @@ export class WatchPageCache<Group extends object> {
     this.#bySince.delete(group);
   }
 
-  /** Shrinks to the capacity, once no watch waits for the page in use. */
+  /** Shrinks the cache to its capacity. Call it once no watch is waiting for the page in use. */
   trim(): void {
     this.#latest = null;
     this.#evict();

@@ -89,7 +89,7 @@ describe('a watch', () => {
     expect(told(watch({ since: 4 }))).toBe('waits');
   });
 
-  it('without changes gets a progress notification', () => {
+  it('gets a progress notification if there are no changes', () => {
     const { clock, run, put, watch } = setUp();
     run(put('b', '1'));
     const [replies, future] = [watch(), watch({ since: 9 })];
@@ -110,14 +110,14 @@ describe('a watch', () => {
     expect(told(replies)).toBe('3: a=3@3');
   });
 
-  it('from a compacted revision is refused with the oldest one left', () => {
+  it('from a compacted revision is refused, and is told the oldest revision that is left', () => {
     const { run, put, watch } = setUp();
     for (const value of ['1', '2', '3', '4']) run(put('a', value));
     run({ do: 'compact', revision: 3 });
     expect([told(watch({ since: 2 })), told(watch({ since: 3 }))]).toEqual(['compacted 3', '4: a=3@3 a=4@4']);
   });
 
-  it('receives everything once and in order, however slow it is beside others', () => {
+  it('receives every change once and in order, however much slower it is than other watches', () => {
     const { clock, service, run, put } = setUp();
     const range = { key: bytes('a'), end: bytes('b') };
     const wanted = { range, since: 1, waitMs: 500, previous: false, only: 'all', stays: true } as const;
@@ -183,7 +183,7 @@ describe('a watch that has kept up', () => {
   );
 });
 
-it('ends a watch at a revision that is too large to be sent, and only that watch', () => {
+it('a revision that is too large to be sent to a watch ends only that watch', () => {
   const { run, put, watch, machine } = setUp();
   for (let number = 0; number < 52; number++) run(put(`a${number}`, 'x'.repeat(1_000_000)));
   const [withValues, without] = [watch({ previous: true }), watch()];
@@ -223,14 +223,14 @@ describe('watches on a follower', () => {
     return { ...all, pass };
   }
 
-  it('wait for as long as the store is quiet', () => {
+  it('keep waiting for as long as the store has no writes', () => {
     const { watch, pass } = onFollower();
     const replies = watch({ waitMs: 30_000 });
     pass(29);
     expect(told(replies)).toBe('waits');
   });
 
-  it('are redirected for as long as the follower does not apply what its leader has committed', () => {
+  it('are redirected while the follower fails to apply the entries that its leader has committed', () => {
     const { node, watch, pass } = onFollower();
     const replies = watch({ waitMs: 30_000 });
     node.held = true;

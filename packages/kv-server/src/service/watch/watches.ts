@@ -22,24 +22,28 @@ export type OnChanges = (reply: Reply, hasMore: boolean) => void;
 export interface OpenWatch {
   readonly end: () => void;
   /**
-   * The revision up to which all changes were delivered; null while a delivery is pending, or after the end.
+   * The revision up to which all changes have been delivered. Null while a delivery is pending, and after the watch has
+   * ended.
    */
   readonly told: number | null;
 }
 
 interface WantedWatch extends WatchRequest {
-  /** Asked when a revision has more than `MAX_REVISION_BYTES`: how many it may have. */
+  /**
+   * Returns the size limit for the changes of one revision. It is called only if a revision exceeds
+   * `MAX_REVISION_BYTES`.
+   */
   readonly maxRevisionBytes?: (() => number) | undefined;
   readonly cursor?: WatchCursor | undefined;
 }
 
 /** One open watch. */
 interface Waiter {
-  /** The first revision whose changes it lacks. */
+  /** The first revision whose changes the watch has not received yet. */
   since: number;
-  /** The revision of the store when it was opened. */
+  /** The revision of the store at the time when the watch was opened. */
   readonly openedAt: number;
-  /** False if its first revision was compacted before the server learnt of the watch. */
+  /** False if the watch's first revision was compacted before the server learnt of the watch. */
   readonly isAccepted: boolean;
   readonly cursor: WatchCursor | undefined;
   readonly stays: boolean;
@@ -50,7 +54,7 @@ interface Waiter {
   readonly output: OutputAccount | undefined;
   /** Delivers the pending changes; passed to `whenWritable`. */
   readonly run: (isWanted: boolean) => void;
-  /** Whether a delivery is queued, which will include all changes up to the time it runs. */
+  /** Whether a delivery is queued. A queued delivery will include all changes up to the time at which it runs. */
   isQueued: boolean;
   isOver: boolean;
   /** Stops the timer. */
@@ -66,11 +70,17 @@ interface Group {
 
 /** Caps a watch's wait, so that the watches of vanished clients are released. */
 const MAX_WAIT_MS = 30_000;
-/** A watch that does not wait for changes may still wait long for its delivery, and its timer must not spin. */
+/**
+ * The minimum timer interval while a delivery is queued. A watch with a `waitMs` of 0 may still wait a long time for
+ * its delivery, and its timer must not spin meanwhile.
+ */
 const MIN_QUEUED_MS = 20;
-/** Comparisons of keys with ranges per tick of the event loop. */
+/** The most comparisons of keys with ranges in one tick of the event loop. */
 const COMPARED_AT_ONCE = 50_000;
-/** A watch that lags by more revisions, or begins more changes back, is catching up and goes through the scan scheduler. */
+/**
+ * A watch counts as catching up if it lags by more than this many revisions, or starts more than this many changes in
+ * the past. Such a watch goes through the scan scheduler.
+ */
 const FAR_BEHIND = 256;
 /** A server without a leader for this long may be partitioned, and miss changes. */
 const LEADERLESS_MS = 2_000;
@@ -79,9 +89,9 @@ const STALLED = 'this server does not keep up with its leader; watch on another 
 const NOTHING = new Uint8Array(0);
 
 /**
- * Serves watches on every member, from the locally applied state. It buffers no events and keeps only a
- * cursor per watch, so slow clients cannot fill the memory: they read on from the store's history, and get
- * `compacted` with the oldest revision left if they fall behind it by more than {@link HistoryHolds} allows.
+ * Serves watches on every member, from the locally applied state. It buffers no events and keeps only a cursor for each
+ * watch, so slow clients cannot fill the memory. A slow client continues to read from the store's history. If it falls
+ * further behind that history than {@link HistoryHolds} allows, it gets `compacted` with the oldest remaining revision.
  */
 export class Watches {
   readonly #clock: Clock;
@@ -96,7 +106,9 @@ export class Watches {
   /** Changes up to this revision have been matched against the watches. */
   #seen = 0;
   readonly #holds: HistoryHolds;
-  /** Holds the changes that are not matched yet, since any watch may need them. */
+  /**
+   * Keeps the changes that have not been matched against the watches yet in memory, because any watch may need them.
+   */
   readonly #unseen = { since: 0 };
   #isScheduled = false;
   #waiting = 0;
@@ -119,7 +131,8 @@ export class Watches {
     this.#onInternal = onInternal;
     this.#clock = clock;
     this.#machine = machine;
-    // Not throttled as bulk work: the history could be compacted before the watches have caught up.
+    // These scans are not throttled as bulk work, because the history could then be compacted before the watches have
+    // caught up.
     this.#scans = new ScanScheduler(clock);
     machine.onChange = () => this.#dispatchSoon();
     // A change and its compaction may be applied in one tick. A watch that has kept up must still get the
@@ -134,7 +147,10 @@ export class Watches {
     return this.#waiting;
   }
 
-  /** Accepts a watch from revision `since` that will be opened later with `cursor`, unless that revision is compacted. */
+  /**
+   * Accepts a watch that starts at revision `since` and will be opened later with `cursor`. Does nothing if that
+   * revision is already compacted.
+   */
   accept(cursor: WatchCursor, since: number): void {
     if (since > this.#machine.store.changesAfter) cursor.park(this.#holds, since);
   }
@@ -189,7 +205,8 @@ export class Watches {
   }
 
   /**
-   * Redirects all watches after a while without a leader: the majority may be committing without this server.
+   * Records whether there is a leader. After a while without a leader, all watches are redirected, because the majority
+   * may be committing changes without this server.
    */
   follow(hasLeader: boolean): void {
     if (hasLeader) {
@@ -203,7 +220,7 @@ export class Watches {
       });
   }
 
-  /** Redirects all watches for as long as this server does not apply what the leader commits. */
+  /** Redirects all watches for as long as this server fails to apply the entries that the leader commits. */
   stall(isStalled: boolean): void {
     this.#isStalled = isStalled;
     if (isStalled) this.#endAll(redirect(STALLED));
@@ -345,12 +362,15 @@ export class Watches {
     this.#holdIfQueued(waiter);
   }
 
-  /** Most deliveries run at once, and need no hold. */
+  /** Holds the history for a watch whose delivery is still queued. Most deliveries run at once, and need no hold. */
   #holdIfQueued(waiter: Waiter): void {
     if (waiter.isQueued && waiter.isAccepted && !waiter.isOver) this.#holds.add(waiter);
   }
 
-  /** A large revision does not delay a watch that has kept up, as it may be compacted in the same tick. */
+  /**
+   * Whether a watch lags so far that it must go through the scan scheduler. A watch that has kept up is not delayed
+   * just because a revision is large, since that revision may be compacted in the same tick.
+   */
   #isCatchingUp({ since, openedAt }: Waiter): boolean {
     const { journal, revision } = this.#machine.store;
     return (
@@ -358,7 +378,10 @@ export class Watches {
     );
   }
 
-  /** The waiter keeps only its cursor until the node has memory for its page. */
+  /**
+   * Makes a watch wait if the node has no memory for its page, and returns whether it has to wait. The watch keeps only
+   * its cursor meanwhile.
+   */
   #waitsForMemory(waiter: Waiter, bytes: number): boolean {
     const { output } = waiter;
     if (output === undefined || output.admits(bytes)) return false;
@@ -379,7 +402,7 @@ export class Watches {
     if (followsGap(store.gap, since))
       return this.#end(group, waiter, historyLost(since, store.gap.before - 1));
     let page: WatchPage | null | undefined = this.#pageCache.find(group, since, revision);
-    // Measuring saves reading a page that would have to wait.
+    // Measure the page first, to avoid reading a page that would have to wait for memory.
     const isMeasured = page === undefined && waiter.output?.budget.isContended === true;
     try {
       if (isMeasured && this.#waitsForMemory(waiter, measureChanges(store, group.request, since))) return;
@@ -431,7 +454,10 @@ function historyLost(since: number, store: number): Reply {
   return { ok: false, refusal: { code, message, leader: null, leaderUrl: null, since: store + 1 } };
 }
 
-/** Reported as `compacted`, because the remedy is the same: the client reads the keys again. */
+/**
+ * The refusal of a revision that is too large to send. It is reported as `compacted`, because the remedy is the same:
+ * the client reads the keys again.
+ */
 function tooLarge(revision: number): Reply {
   const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
   const why: LimitRefusal = { ...refusal('compacted', message), since: revision + 1, limit: 'revision' };

@@ -6,12 +6,16 @@ import { locationsIn } from '../../machine/transactions/ranges.ts';
 import { MAX_KEYS } from '../../machine/transactions/transactions.ts';
 import { refusal } from '../refusals.ts';
 
-/** At least what a deletion and its previous value take in a watch besides the key and the value. */
+/**
+ * An upper estimate of the bytes that a deletion with its previous value takes in a watch, in addition to the key and
+ * the value.
+ */
 const EVENT_OVERHEAD_BYTES = 80;
 
 /**
- * Refuses a plain deletion of a range that release 0.1.0 carried out in parts, if a watch with previous values could not take it
- * as one revision. Clients then delete in parts. `scanCost`: about how many keys the transaction goes through, at most.
+ * Refuses a plain deletion of a range if it has more keys than release 0.1.0 deleted at once, and is also too large for
+ * a watch with previous values to receive as one revision. Clients then delete the range in parts. `scanCost` estimates
+ * the maximum number of keys that the transaction goes through.
  */
 export function whyUnwatchable(
   transaction: Transaction,

@@ -108,7 +108,7 @@ export async function first<Item>(items: AsyncIterable<Item>): Promise<Item> {
   throw new Error('there was no answer');
 }
 
-/** A message of etcd's API as its gateway takes it. */
+/** Encodes a message of etcd's API in the JSON format that its gateway accepts. */
 export function gatewayJson(draft: object): string {
   return JSON.stringify(draft, function (this: Record<string, unknown>, name, value: unknown) {
     const original = this[name];

@@ -4,7 +4,10 @@ import type { SeededRandom } from '@seaworthy/core/testing';
 import { encodeLeaseId, numberOfLease } from '../../api/etcd/lease-ids.ts';
 
 export const LONG_LEASE: bigint = 2n ** 63n - 1n;
-/** Few, so that commands meet the keys and leases of other commands, through other APIs too. */
+/**
+ * The lease ids to use. There are only a few, so that commands often refer to the same keys and leases as other
+ * commands, including commands that were sent through other APIs.
+ */
 export const LEASES: readonly number[] = [
   1,
   2 ** 32,
@@ -47,7 +50,10 @@ export const NUMBERS: readonly number[] = [
   2 ** 52,
   Number.MAX_SAFE_INTEGER,
 ];
-/** How often a field is ill-formed. A command has many, and most commands should get as far as the log. */
+/**
+ * The probability that a field is malformed. It is low because a command has many fields, and most commands should
+ * reach the log.
+ */
 export const ILL_FORMED = 0.03;
 
 const FLOATS = [NaN, Infinity, -Infinity, -0, -1, 0.5, 2 ** 53, Number.MAX_VALUE, Number.MIN_VALUE];
@@ -61,7 +67,7 @@ function varint(value: number): Bytes {
   return value < 128 ? [value] : [128 + (value % 128), ...varint(Math.floor(value / 128))];
 }
 
-/** Writes commands of the native protocol byte by byte, as no client library would. */
+/** Writes commands of the native protocol byte by byte, including commands that no client library would produce. */
 export class NativeCommands {
   readonly #random: SeededRandom;
   readonly #session: number;
@@ -83,7 +89,7 @@ export class NativeCommands {
     const key = hasBody ? Buffer.alloc(0) : random.pick(KEYS);
     const value = hasBody ? this.#transaction(1) : op === 'get' || op === 'delete' ? [] : random.pick(VALUES);
     const header = Buffer.alloc(COMMAND_HEADER_BYTES);
-    // Servers write the operations from 0xf0 on, and must not take them from a client.
+    // The operations from 0xf0 on are written only by servers, which must not accept them from a client.
     header[0] = this.#field(OPERATION_NUMBERS[op], [0, 1, 0xf0, 0xf1, 0xf2, 0xf3, 0xf4, 0xf5]);
     header[1] = this.#field(0, [1, 2, 128, 255]);
     header.writeUInt32LE(this.#field(++this.#sequence, [0, 1, 2 ** 31, 2 ** 32 - 1]), 4);

@@ -12,10 +12,13 @@ import * as messages from '../../api/etcd/messages.ts';
 import { bodyOf } from '../replica.ts';
 import { first, gatewayJson, type Apis } from './apis.ts';
 
-/** What every API tells of a key or a change: key, modRevision, and unless it was deleted value, createRevision, version and lease. */
+/**
+ * The fields that every API reports for a key or a change. A row has the key and its modRevision. Unless the key was
+ * deleted, the row also has its value, createRevision, version and lease.
+ */
 export type Row = readonly [key: string, modRevision: number, ...rest: readonly (string | number)[]];
 
-/** The keys at a revision, and the changes from another one on, through one API. */
+/** Lists the keys at a revision, and watches the changes from a revision on, through one API. */
 export interface View {
   list(apis: Apis, revision: number): Promise<readonly Row[]>;
   watch(apis: Apis, since: number): AsyncGenerator<Row, void, undefined>;
@@ -48,7 +51,10 @@ function rowOfJson(item: Json): Row {
   } as unknown as KeyItem);
 }
 
-/** etcd's revisions are one higher, and its long ids of leases stand for numbers of the store. */
+/**
+ * Converts an item of etcd's API to a row. That API's revisions are one higher than the store's, and its long lease ids
+ * have to be mapped to the store's lease numbers.
+ */
 function rowOfEtcd(item: Json): Row {
   const bytes = (name: string): Buffer => Buffer.from((item[name] ?? '') as string, 'base64');
   const number = (name: string): number => Number(item[name] ?? 0);

@@ -15,8 +15,8 @@ export interface Collection<I, O> {
   /** The element that the operation adds, or `undefined` if it is a removal. */
   puts(operation: Operation<I, O>): Value | undefined;
   /**
-   * The element that the operation removed: `null` if the collection was empty, `undefined` if it is unknown or the
-   * operation adds.
+   * The element that the operation removed. The result is `null` if the collection was empty. It is `undefined` if the
+   * element is unknown, or if the operation is not a removal.
    */
   took(operation: Operation<I, O>): Value | null | undefined;
 }
@@ -96,7 +96,10 @@ function notEmpty<I, O>(collection: Collection<I, O>, { key, core, operations }:
   return undefined;
 }
 
-/** The operations that added two elements, one strictly after the other, and those that removed them, if any. */
+/**
+ * Two operations that added elements, where the second began after the first had ended, and the operations that removed
+ * those elements, if any.
+ */
 export interface Pair<I, O> {
   readonly first: Operation<I, O>;
   readonly second: Operation<I, O>;

@@ -21,8 +21,8 @@ describe('a model names a reason for most invalid histories, and never for a val
 });
 
 /**
- * Expects that the model finds no reason in a linearizable history, whichever operation is taken as the culprit, and
- * that it finds one for more than the share `leastNamed` of the invalid histories.
+ * Expects that the model finds no reason for a violation in a linearizable history, whichever operation is taken as the
+ * culprit. Also expects that it finds a reason in more than the share `leastNamed` of the invalid histories.
  */
 function expectProofs<S, I, O>(subject: Subject<S, I, O>, leastNamed: number): void {
   const { model } = subject;

@@ -3,7 +3,7 @@ import type { Operation } from '../../operation.ts';
 
 type Timed = Operation<unknown, unknown>;
 
-/** `process 3's push of 7 (index 12–15)`. */
+/** Names an operation in a sentence, such as `process 3's push of 7 (index 12–15)`. */
 export function nameOperation({ process, call, return: end }: Timed, noun: string): string {
   const interval = end === Infinity ? `${call}, outcome unknown` : `${call}–${end}`;
   return `process ${process}'s ${noun} (index ${interval})`;
