@@ -1,20 +1,20 @@
 /**
- * The rule for whatever is kept beyond the request that brought it: it passes through {@link owned}, and a limit counts
- * it by {@link keptBytes}.
+ * Bytes that are kept after the end of the request that delivered them must pass through {@link owned}, and memory
+ * limits must count them with {@link keptBytes}.
  *
- * A `Uint8Array` is a view, and keeps all of the memory behind it alive. Most short ones are views of something much
- * larger: a frame that the network delivered, or a slab of Node's buffer pool, from which `Buffer.from`, `Buffer.concat`
- * and `Buffer.allocUnsafe` cut their results. So ten bytes in a cache can hold 64 KiB.
+ * A `Uint8Array` is a view, and keeps its whole underlying buffer alive. Most short arrays are views of something much
+ * larger: a frame that the network delivered, or a slab of Node's buffer pool, from which `Buffer.from`,
+ * `Buffer.concat` and `Buffer.allocUnsafe` allocate their results. So ten bytes in a cache can keep 64 KiB alive.
  */
 
-/** So few bytes beside a view are not worth a copy. */
+/** Up to this many unused bytes in a view's buffer are not worth a copy. */
 const SLACK_BYTES = 64;
-/** What the view, its `ArrayBuffer` and the allocator's records take, whatever the length. */
+/** The fixed memory cost of a view, its `ArrayBuffer` and the allocator's bookkeeping, regardless of the length. */
 const OVERHEAD_BYTES = 256;
 
 /**
- * The same bytes, of the same class, in memory that holds little else. They are copied unless they fill half of their
- * buffer.
+ * Returns the same bytes, of the same class, in a buffer that holds little else. They are copied unless they fill at
+ * least half of their buffer.
  *
  * @internal
  */

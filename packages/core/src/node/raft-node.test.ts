@@ -50,7 +50,7 @@ interface Member {
   node: RaftNode<string>;
 }
 
-/** The time of a process that is busy with something else, so that its timers come late. */
+/** The clock of a process that is busy with other work, so that its timers fire late. */
 class LateClock implements Clock {
   lateMs = 0;
   fired = 0;
@@ -199,7 +199,7 @@ describe('a running node', () => {
     );
   });
 
-  it('goes on leading while the timers of its process come late', async () => {
+  it('remains the leader while the timers of its process fire late', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     const { term: elected } = leader.node.status();
@@ -229,12 +229,12 @@ describe('a running node', () => {
       expect(timersInASecond()).toBe(10);
     });
 
-    it('wakes for every tick where leases are used', async () => {
+    it('wakes for every tick if leases are used', async () => {
       await idle({ leases: { maxClockDrift: 0.1 } });
       expect(timersInASecond()).toBe(150);
     });
 
-    it.each([0, 30, 70])('takes each input after as many ticks as were due, cut after %i ms', async (ms) => {
+    it.each([0, 30, 70])('processes all ticks that are due before each input, when the leader is cut off after %i ms', async (ms) => {
       const offsets = new Map<NodeId, Set<number>>();
       let isWatched = false;
       const watchSteps: NodeOptions<string>['watchSteps'] = ({ view: { id } }) => {
@@ -265,7 +265,7 @@ describe('a running node', () => {
       expect(clocks.map(({ fired }) => fired)).toEqual([0, 0, 0]);
     });
 
-    it.each([0, 1])('wakes at the next tick for a read while follower %i is silent', async (silent) => {
+    it.each([0, 1])('wakes at the next tick to complete a read while follower %i is silent', async (silent) => {
       const leader = await idle();
       const outcomes: boolean[] = [];
       for (const cut of [[], [cluster.members.filter((member) => member !== leader)[silent] as Member]]) {
@@ -372,7 +372,7 @@ describe('a running node', () => {
     return { leader, behind };
   }
 
-  it.each([0, 1])('asks the store for the snapshot to send only after a failure: %i', async (failures) => {
+  it.each([0, 1])('asks the store for its latest snapshot only after a transfer has failed (failures: %i)', async (failures) => {
     const { leader, behind } = await startWithFollowerBehind(5);
     const latest = vi.spyOn(leader.snapshots, 'latest');
     if (failures > 0)
@@ -385,7 +385,7 @@ describe('a running node', () => {
     expect(latest).toHaveBeenCalledTimes(failures);
   });
 
-  it.each([0, 2])('replaces a lost snapshot that a follower needs, %i entries after it', async (later) => {
+  it.each([0, 2])('replaces a lost snapshot that a follower needs, with %i entries after that snapshot', async (later) => {
     const { leader, behind } = await startWithFollowerBehind(1_000);
     await leader.node.takeSnapshot();
     for (let count = 0; count < later; count++) await cluster.propose(leader, 'later,');
@@ -395,7 +395,7 @@ describe('a running node', () => {
     expect(leader.events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(2);
   });
 
-  it('replaces a lost snapshot when asked for one, also if nothing was applied since', async () => {
+  it('replaces a lost snapshot when takeSnapshot is called, even if nothing was applied since that snapshot', async () => {
     cluster = await new Cluster(1, { snapshotEveryEntries: 1_000, keepEntries: 2 }).start();
     const leader = await cluster.elected();
     for (let count = 0; count < 5; count++) await cluster.propose(leader, `${count},`);
@@ -456,7 +456,7 @@ describe('a running node', () => {
     expect(outcomes[1]).toMatchObject({ ok: true });
   });
 
-  it('stops for good when its disk fails', async () => {
+  it('stops permanently when its disk fails', async () => {
     const log = new FailingLogStore();
     cluster = await new Cluster(1).start({ n1: log });
     const only = await cluster.elected();
@@ -468,7 +468,7 @@ describe('a running node', () => {
     expect(await cluster.propose(only, 'c')).toMatchObject({ ok: false, error: { code: 'stopped' } });
   });
 
-  it('says that it does not know, when it fails while it takes a command', async () => {
+  it('reports outcome_unknown if it fails while appending a command', async () => {
     const log = new FailingLogStore();
     cluster = await new Cluster(1).start({ n1: log });
     const only = await cluster.elected();
@@ -495,7 +495,7 @@ describe('a running node', () => {
 });
 
 describe('a follower', () => {
-  it('applies what an append says to be committed once the disk has begun with what the append brings', async () => {
+  it('starts writing the entries of an append before it applies the entries that the append commits', async () => {
     const clock = new VirtualClock();
     const [leader, self] = [nodeId('n1'), nodeId('n2')];
     const handlers: TransportHandler[] = [];
@@ -560,7 +560,7 @@ describe('starting a node', () => {
     });
   });
 
-  it.each([0, 2 ** 31, Infinity, Number.NaN])('refuses a time that no timer keeps: %s', async (ms) => {
+  it.each([0, 2 ** 31, Infinity, Number.NaN])('refuses a duration that timers do not support: %s', async (ms) => {
     for (const times of [{ heartbeatMs: ms }, { electionTimeoutMs: ms }])
       await expect(startNode({ ...options(), ...times })).rejects.toMatchObject({ code: 'invalid_argument' });
   });

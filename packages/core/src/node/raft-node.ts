@@ -31,7 +31,10 @@ import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
 import { asError } from './values.ts';
 
-/** A member of a Raft cluster: drives the protocol over the ports it was given. Made by {@link startNode}. */
+/**
+ * A member of a Raft cluster. It drives the protocol through the ports (clock, stores and transport) that it was given.
+ * Created by {@link startNode}.
+ */
 export class RaftNode<Result> {
   readonly id: NodeId;
   readonly #options: NodeOptions<Result>;
@@ -130,11 +133,12 @@ export class RaftNode<Result> {
       },
       onSnapshotOffer: (from, offer) => this.#snapshots.consider(from, offer),
       onSnapshot: (from, offer, offset, chunks) => this.#snapshots.receive(from, offer, offset, chunks),
-      // A transport may notice while it is being handed the messages of a step that is not over.
+      // Deferred, because a transport may report a peer as unreachable while it is sending the messages of a step that
+      // has not finished.
       onUnreachable: (peer) => this.#options.clock.defer(() => this.#step({ type: 'unreachable', peer })),
     });
     this.#ticker.start();
-    // Deferred, so that the caller of `startNode` has the node before it applies anything.
+    // Deferred, so that `startNode` returns the node to its caller before the node applies anything.
     if (this.#options.committed) this.#options.clock.defer(() => this.#step({ type: 'replay' }));
     this.#applier.resume();
   }
@@ -142,12 +146,13 @@ export class RaftNode<Result> {
   /** Replicates a copy of `command`. Resolves with the state machine's answer once it was applied here; rejects with a `RaftError`. */
   propose(command: Uint8Array): Promise<Success<SettleProposal<Result>>>;
   /**
-   * Replicates `command`. `settle` is called exactly once, never from within this call: with the state machine's answer once
-   * the command was applied here, or with the reason it was not.
+   * Replicates `command`. `settle` is called exactly once, and never synchronously from this call. It receives the
+   * state machine's result once the command was applied on this node, or the reason for the failure.
    *
-   * The node takes the command later in this turn of the event loop, and may have another role by then. `finish` is called right
-   * before that, and may still change the bytes: for what only a leader may write into a command, such as the time. With
-   * `finish` the bytes are not copied, and must not change after it.
+   * The node processes the command later in this turn of the event loop, and may have another role by then. `finish` is
+   * called right before that, and may still change the bytes. Use it for data that only a leader may write into a
+   * command, such as the time. If `finish` is given, the bytes are not copied, and must not change after `finish` has
+   * run.
    */
   propose(command: Uint8Array, settle: SettleProposal<Result>, finish?: () => void): void;
   propose(command: Uint8Array, settle?: SettleProposal<Result>, finish?: () => void): unknown {
@@ -157,8 +162,9 @@ export class RaftNode<Result> {
   /** Resolves once the local state machine may answer a linearizable read; rejects with a `RaftError`. */
   read(): Promise<Success<SettleRead>>;
   /**
-   * Calls `settle`, never from within this call, once the local state machine may answer a linearizable read (ReadIndex,
-   * thesis §6.4). A follower asks the leader how far its state has to be.
+   * Calls `settle` once the local state machine may answer a linearizable read (ReadIndex, thesis §6.4). `settle` is
+   * never called synchronously from this call. A follower asks the leader up to which index it must have applied the
+   * log.
    */
   read(settle: SettleRead): void;
   read(settle?: SettleRead): unknown {
@@ -169,7 +175,7 @@ export class RaftNode<Result> {
     return statusOf(this.#raft.view(), this.#applier.applied, this.#halted);
   }
 
-  /** Looks into the node. */
+  /** Returns the node's internal state, for inspection. */
   inspect(): NodeInspection {
     return {
       view: this.#raft.view(),
@@ -216,7 +222,7 @@ export class RaftNode<Result> {
     return this.#raft.view().role !== 'leader';
   }
 
-  /** Stops leading at once, if this node leads, with the most advanced voter asked to campaign. */
+  /** Stops leading at once, if this node is the leader, and asks the most up-to-date voter to campaign. */
   stepDown(): void {
     this.#step({ type: 'step-down' });
   }
@@ -228,15 +234,15 @@ export class RaftNode<Result> {
 
   /**
    * Tells this node that its leader is certainly gone, so that it need not wait for the election timeout before it
-   * listens to candidates. Has no effect with leases, which depend on that wait.
+   * considers vote requests. Has no effect with leases, which depend on that wait.
    */
   forgetLeader(): void {
     this.#step({ type: 'forget-leader' });
   }
 
   /**
-   * Tells this node that `peer` is busy, so that its silence in the next `forMs` milliseconds starts no election and
-   * deposes no leader. A later call replaces the time.
+   * Tells this node that `peer` is busy, so that the peer's silence during the next `forMs` milliseconds neither starts
+   * an election nor makes a leader step down. A later call replaces the duration.
    */
   excuse(peer: NodeId, forMs: number): void {
     this.#excuses.set(peer, forMs, this.#options.clock.monotonicNow());
@@ -250,12 +256,15 @@ export class RaftNode<Result> {
     return this.#snapshots.take().finally(() => this.#snapshotIfDue());
   }
 
-  /** @internal As {@link takeSnapshot}, and keeps nothing older than that snapshot. Rejects if the snapshot store fails. */
+  /**
+   * @internal Like {@link takeSnapshot}, but also removes the snapshots and entries that are older than the new
+   * snapshot. Rejects if the snapshot store fails.
+   */
   trimStorage(): Promise<boolean> {
     return this.#snapshots.trim().finally(() => this.#snapshotIfDue());
   }
 
-  /** Stops taking part; what is durable stays. Closes the transport and the log store. Safe to call twice. */
+  /** Stops the node, and closes the transport and the log store. Durable data is kept. Safe to call twice. */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
     return this.#stopped;
@@ -309,7 +318,10 @@ export class RaftNode<Result> {
     if (event !== null) this.#emit(event);
   }
 
-  /** Whether no more commands should be taken: too much is committed and not applied, or space for the log runs out. */
+  /**
+   * Whether the node should refuse new commands, either because too many committed entries are waiting to be applied,
+   * or because the log is running out of disk space.
+   */
   #isOverloaded(): boolean {
     if (this.#options.logStore.isSpaceLow?.() === true) return true;
     return this.#applier.queuedBytes > this.#maxUnappliedBytes;
@@ -408,7 +420,8 @@ export class RaftNode<Result> {
       case 'membership-accepted':
       case 'membership-refused':
       case 'snapshot-answer':
-        // Answers to the very step that caused them; the caller of that step reads them there.
+        // These effects are direct answers to the step that caused them. The caller of that step reads them from its
+        // return value.
         return;
     }
   }
@@ -468,7 +481,8 @@ export class RaftNode<Result> {
   #snapshotIfDue(): void {
     if (this.#halted || this.#snapshots.isBusy) return;
     if (!this.#schedule.isDue(this.#applier.applied - this.#raft.snapshotIndex)) return;
-    // Enough may have been applied meanwhile for the next one to be due, and nothing may come after it to notice.
+    // By the time this snapshot is done, enough entries may have been applied for the next snapshot to be due. It is
+    // checked here, because no further entry may arrive to trigger the check.
     void this.#snapshots.take().then(() => this.#snapshotIfDue());
   }
 

@@ -11,7 +11,7 @@ import type { NodeOptions, NodeWarning } from './types.ts';
 /** Bytes of the log that are read and applied at a time. */
 const REPLAY_BYTES = 512 * 1024;
 
-/** What a node starts from. */
+/** The recovered state from which a node starts. */
 export interface Recovered extends Restored {
   /** The size of the snapshot, if there is one. */
   readonly snapshotBytes?: number;
@@ -47,7 +47,7 @@ export async function recover(
     warn({ type: 'warning', code: 'empty_snapshot', message });
   }
   if (holds(stored, snapshot)) return { ...stored, snapshot, snapshotBytes };
-  // The crash came between storing a received snapshot and resetting the log to it: finish that.
+  // The node crashed between storing a received snapshot and resetting the log to it, so the reset is completed now.
   const position = { index: snapshot.index, term: snapshot.term };
   await logStore.reset(position);
   const { hardState, lost, salvaged } = stored;
@@ -70,7 +70,8 @@ async function loadLog(logStore: LogStore, snapshot: LogIndex, committed?: LogPo
   const mayOmit = committed !== undefined && omitted.configurations !== undefined && holds(stored, committed);
   const through = logIndex(Math.max(snapshot, stored.base.index, mayOmit ? committed.index : 0));
   if (omitted.through <= through) return stored;
-  // The later entries must be loaded, because the node may have to remove them, or needs them to know its members.
+  // The later entries must be loaded, because the node may have to truncate them, or may need them to determine the
+  // cluster's members.
   const pieces = [];
   for await (const piece of readLog(logStore, through + 1, omitted.through)) pieces.push(piece);
   const entries = [...pieces, stored.entries].flat();
@@ -93,7 +94,7 @@ async function* readLog(
   }
 }
 
-/** The same chunks, or null if they hold no byte. */
+/** Returns the same chunks, or null if they contain no bytes. */
 async function withBytes(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array> | null> {
   const source = chunks[Symbol.asyncIterator]();
   let first = await source.next();
@@ -108,7 +109,10 @@ async function withBytes(chunks: AsyncIterable<Uint8Array>): Promise<AsyncIterab
   };
 }
 
-/** An empty snapshot may stand for a state that was never written. The log gives the right state in either case. */
+/**
+ * Rebuilds the state from the log instead of from an empty snapshot. The snapshot may be empty because the state was
+ * never written to it, and the log gives the right state whether or not that is so.
+ */
 async function replay(logStore: LogStore, machine: StateMachine<unknown>, through: LogIndex): Promise<void> {
   for await (const entries of readLog(logStore, 1, through)) {
     const commands = entries.filter(({ kind }) => kind === 'command');
@@ -117,8 +121,9 @@ async function replay(logStore: LogStore, machine: StateMachine<unknown>, throug
 }
 
 /**
- * A snapshot may have become durable before the term that this node had learnt by then. The node that stored the snapshot was in
- * its term; it cannot have voted in it, or the vote would be stored too.
+ * Raises the stored term to the snapshot's term if necessary. A snapshot may have become durable before the node's
+ * newer term did. The node had reached the snapshot's term when it stored the snapshot. It cannot have voted in that
+ * term, because the vote would have been stored too.
  */
 async function withTermOf(
   snapshot: SnapshotMeta | null,

@@ -5,7 +5,7 @@ import type { Membership, NodeId } from '../raft/types.ts';
 import { notLeader } from './pending-reads.ts';
 import { kindOf } from './values.ts';
 
-/** Why a proposal was not taken. */
+/** The error for a proposal that was refused. */
 export function refusal(reason: 'not_leader' | 'busy', leader: NodeId | null): RaftError {
   if (reason === 'not_leader') return notLeader(leader);
   return new RaftError(
@@ -20,7 +20,10 @@ export function listOfChanges(changes: readonly MembershipChange[]): readonly Me
   throw new RaftError('invalid_argument', `expected an array of changes, got ${kindOf(changes)}`);
 }
 
-/** The members that an accepted change leads to; throws the reason if the step did not accept it. */
+/**
+ * The membership that an accepted change will produce. If the step did not accept the change, throws an error with the
+ * reason.
+ */
 export function acceptedMembership(effects: readonly Effect[], leader: NodeId | null): Membership {
   for (const effect of effects) {
     if (effect.type === 'membership-accepted') return effect.membership;

@@ -5,7 +5,7 @@ import type { Configuration, LogIndex, NodeId } from '../raft/types.ts';
 export class RemovalWatch {
   readonly #id: NodeId;
   #isMember: boolean;
-  /** Where the configuration without this node is in the log. */
+  /** The log index of the configuration that removes this node. */
   #removedAt: LogIndex | null = null;
 
   constructor(id: NodeId, configuration: Configuration) {
@@ -14,7 +14,8 @@ export class RemovalWatch {
   }
 
   /**
-   * Call when `configuration`, at `index`, takes effect. That can happen again if a later configuration is truncated.
+   * Call this when `configuration`, at `index`, takes effect. The same configuration can take effect again if a later
+   * configuration is truncated.
    */
   inEffect(index: LogIndex, configuration: Configuration): void {
     const isMember = membersOf(configuration).includes(this.#id);
@@ -27,7 +28,7 @@ export class RemovalWatch {
     return this.#removedAt !== null;
   }
 
-  /** Whether the removal is final, now that everything up to `index` is committed. Says so once. */
+  /** Whether the removal is final, now that everything up to `index` is committed. Returns true only once. */
   isFinal(index: LogIndex): boolean {
     if (this.#removedAt === null || index < this.#removedAt) return false;
     this.#removedAt = null;

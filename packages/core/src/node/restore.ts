@@ -37,7 +37,7 @@ export async function restore(
   return source.bytes;
 }
 
-/** The machine with {@link restore} in the place of its own. */
+/** Wraps the machine so that its snapshots are restored through the checks of {@link restore}. */
 export function withCheckedRestore<Result>(
   machine: StateMachine<Result>,
   warn: (warning: NodeWarning) => void,
@@ -48,7 +48,10 @@ export function withCheckedRestore<Result>(
   };
 }
 
-/** Bytes may stay unread only if the machine has them anyway, as one without any state does. */
+/**
+ * Checks the bytes that `restore()` did not read. That is allowed only if the machine's own snapshot contains the same
+ * bytes, as it does for a machine without any state.
+ */
 async function checkRest(machine: StateMachine<unknown>, source: CountedChunks): Promise<void> {
   if (source.isDone) return;
   const read = source.bytes;
@@ -75,7 +78,10 @@ function mistake(what: string): RaftError {
   return new RaftError('invalid_argument', `restore() of the state machine ${what}; ${READ_ALL}`);
 }
 
-/** Counts what is read. A reader that stops early does not close the source, so that the rest can be examined. */
+/**
+ * Counts the bytes that are read. A reader that stops early does not close the source, so that the rest can be
+ * examined.
+ */
 class CountedChunks implements AsyncIterableIterator<Uint8Array> {
   readonly #source: AsyncIterator<Uint8Array>;
   #pending = 0;
@@ -100,7 +106,8 @@ class CountedChunks implements AsyncIterableIterator<Uint8Array> {
 
   async next(): Promise<IteratorResult<Uint8Array>> {
     this.#pending++;
-    // A failed read stays pending: a machine that swallowed the failure has not read to the end.
+    // A failed read stays counted as pending, so that a machine that swallows the failure does not count as having read
+    // to the end.
     const step = await this.#source.next();
     this.#pending--;
     if (step.done === true) this.isDone = true;

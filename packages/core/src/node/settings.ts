@@ -10,7 +10,7 @@ import type { NodeOptions } from './types.ts';
 const DEFAULT_HEARTBEAT_MS = 100;
 const DEFAULT_ELECTION_TIMEOUT_MS = 500;
 
-/** A node applies for at most a tenth of the election timeout before it looks at timers and messages. */
+/** A node applies entries for at most a tenth of the election timeout before it yields to timers and messages. */
 export function applierPaceOf({ clock, applyGate }: NodeOptions<unknown>, electionMs: number): ApplierPace {
   return { clock, applyGate, sliceMs: electionMs / 10 };
 }
@@ -21,8 +21,9 @@ export function tickMsOf({ heartbeatMs }: Pick<NodeOptions<unknown>, 'heartbeatM
 }
 
 /**
- * Timers of a busy process come late. A leader makes up for the ticks that it missed, or else its heartbeats would be late five
- * times over. Others have the more patience with their leader: they may not have read yet what it sent.
+ * The number of ticks to run after `passedMs`. The timers of a busy process fire late. A leader makes up for the ticks
+ * that it missed, because otherwise the delays of five ticks would add up before each heartbeat. Other roles run only
+ * one tick, which gives their leader more time, because they may not have read its latest messages yet.
  */
 export function ticksDue(role: Role, passedMs: number, tickMs: number): number {
   if (role !== 'leader') return 1;
@@ -55,8 +56,8 @@ export function raftConfigOf(options: NodeOptions<unknown>): RaftConfig {
 
 /**
  * The length of a lease. It must end before a follower's election timeout, even if the follower's clock runs too fast
- * and the leader's too slow. The first tick after a heartbeat may come at once, and so does not count. Timers may work
- * in whole milliseconds, as those of Node.js do. They then drop the fraction of a tick, and fire up to another
+ * and the leader's clock too slow. The first tick after a heartbeat may come at once, and so does not count. Timers may
+ * work in whole milliseconds, as in Node.js. Such timers round the length of a tick down, and can also fire up to one
  * millisecond early.
  */
 export function leaseMs(drift: number, electionTicks: number, tickMs: number): number {
@@ -82,7 +83,8 @@ function check(options: NodeOptions<unknown>): void {
 }
 
 /**
- * Fails with `invalid_argument` if nothing stored names the members, and the option `voters` lists only other nodes.
+ * Fails with `invalid_argument` if the stored data contains no membership, and the option `voters` lists only other
+ * nodes.
  */
 export function checkMembership(
   { id, voters }: Pick<NodeOptions<unknown>, 'id' | 'voters'>,

@@ -4,7 +4,7 @@ import { commandAt } from '../testing/internal/scripting.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 
 const MIB = new Uint8Array(1_048_576);
-/** Draws neither more nor less. */
+/** Returns the middle of the range, so that the schedule has no jitter. */
 const random = { uint32: () => 2 ** 31 };
 
 async function* snapshotOf(mib: number): AsyncIterable<Uint8Array> {
@@ -17,7 +17,7 @@ describe('the next snapshot', () => {
     [10, 80],
     [20, 128],
     [300, 300],
-  ])('after one of %d MiB is due after %d MiB of commands', async (snapshotMib, expected) => {
+  ])('is due, after a snapshot of %d MiB, once %d MiB of commands have been applied', async (snapshotMib, expected) => {
     const schedule = new SnapshotSchedule({ random });
     for await (const chunk of schedule.measure(snapshotOf(snapshotMib))) expect(chunk).toBe(MIB);
     let entries = 0;

@@ -7,16 +7,19 @@ const LEAST_BYTES = 64 * 1024 * 1024;
 /** The log may grow to this multiple of the size of the snapshot (thesis §5.1.3), as long as that keeps restarts quick. */
 const EXPANSION = 8;
 const MOST_EXPANDED_BYTES = 128 * 1024 * 1024;
-/** Writing a snapshot takes about as long as sending and applying a log of this share of its size. */
+/**
+ * Writing a snapshot takes about as long as sending and applying a log whose size is this fraction of the snapshot's
+ * size.
+ */
 const STALE_SHARE = 1 / 3;
 
-/** Decides when another snapshot is worth its cost: by what was applied since the newest one. */
+/** Decides when another snapshot is worth its cost, based on how much was applied since the newest snapshot. */
 export class SnapshotSchedule {
   readonly #everyEntries: number;
   readonly #everyBytes: number | null;
   /** Bytes of the commands that were applied since the newest snapshot. */
   #applied = 0;
-  /** The same, as it was before the snapshot that is being made. */
+  /** The value that `#applied` had when the snapshot in progress began. */
   #appliedBefore = 0;
   /** Bytes of the newest snapshot. */
   #newest: number;
@@ -43,39 +46,42 @@ export class SnapshotSchedule {
     this.#applied += data.byteLength;
   }
 
-  /** Whether to make another, `entries` having been applied since the newest one. */
+  /** Whether another snapshot is due, given that `entries` entries were applied since the newest snapshot. */
   isDue(entries: number): boolean {
     if (entries <= 0) return false;
     const expanded = Math.min(EXPANSION * this.#newest, MOST_EXPANDED_BYTES);
-    // A state that has grown large is written as seldom as its size is added to the log.
+    // For a very large state, a snapshot is due only after the log has grown by the size of that state.
     const bytes = this.#everyBytes ?? this.#share * Math.max(LEAST_BYTES, expanded, this.#newest);
     return entries >= this.#everyEntries || this.#applied >= bytes;
   }
 
-  /** Whether a new member catches up sooner from another snapshot than from the newest one and the log after it. */
+  /**
+   * Whether a new member would catch up sooner from a fresh snapshot than from the existing snapshot and the log after
+   * it.
+   */
   get isStale(): boolean {
     return this.#appliedBefore + this.#applied >= Math.max(LEAST_BYTES, STALE_SHARE * this.#newest);
   }
 
-  /** The state as it is now becomes a snapshot. */
+  /** Records that a snapshot of the current state has begun. */
   begin(): void {
     this.#appliedBefore = this.#applied;
     this.#applied = 0;
     this.#share = this.#drawShare();
   }
 
-  /** The snapshot that was begun last is the newest. */
+  /** Records that the snapshot in progress was stored. */
   succeeded(): void {
     this.#appliedBefore = 0;
   }
 
-  /** Nothing came of the snapshot that was begun last. */
+  /** Records that the snapshot in progress has failed. */
   failed(): void {
     this.#applied += this.#appliedBefore;
     this.#appliedBefore = 0;
   }
 
-  /** Passes the bytes of a snapshot on that becomes the newest. */
+  /** Passes a snapshot's chunks through, and records their total as the size of the newest snapshot. */
   async *measure(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     let bytes = 0;
     for await (const chunk of chunks) {
@@ -85,7 +91,10 @@ export class SnapshotSchedule {
     this.#newest = bytes;
   }
 
-  /** From 3/4 to 5/4: members that apply the same bytes do not all write at the same time. */
+  /**
+   * A random factor between 3/4 and 5/4, so that members that apply the same entries do not all write their snapshots
+   * at the same time.
+   */
   #drawShare(): number {
     return 0.75 + this.#random.uint32() / 2 ** 33;
   }

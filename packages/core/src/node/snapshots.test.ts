@@ -26,7 +26,7 @@ afterEach(async () => {
   vi.restoreAllMocks();
 });
 
-/** Returns the index of the snapshot that the node gets. */
+/** Starts a node, and returns the index of the snapshot that it receives. */
 async function start(id: string, isNew: boolean): Promise<number> {
   await cluster.start(id);
   const added = isNew && leader.node.changeMembership([{ type: 'add-learner', id: nodeId(id) }]);
@@ -36,12 +36,12 @@ async function start(id: string, isNew: boolean): Promise<number> {
   return node.status().snapshot;
 }
 
-it('sends new members one new snapshot in place of a long log', async () => {
+it('the leader takes one fresh snapshot for new members instead of sending them a long log', async () => {
   const renewed = await start('n4', true);
   expect(renewed).toBeGreaterThanOrEqual(first + 8);
   expect(await start('n5', true)).toBe(renewed);
 });
 
-it('does not let a voter wait for a new snapshot', async () => {
+it('the leader sends a voter the existing snapshot instead of making it wait for a fresh snapshot', async () => {
   expect(await start('n3', false)).toBe(first);
 });

@@ -12,24 +12,24 @@ import type { SnapshotSchedule } from './snapshot-schedule.ts';
 import type { NodeEvent, NodeOptions } from './types.ts';
 import { asError } from './values.ts';
 
-/** Two snapshots are kept: the older one may be on its way to a follower. */
+/** Two snapshots are kept, because the older snapshot may still be in transfer to a follower. */
 const KEPT = 2;
-/** The pause before another snapshot is tried after the store had no room. */
+/** The pause before another snapshot is tried after the store ran out of space. */
 const STORE_RESTS_MS = 1_000;
-/** How long a state machine is that failed to give its state. */
+/** The pause before another snapshot is tried after the state machine failed to provide its state. */
 const MACHINE_RESTS_MS = 60_000;
 
-/** What the snapshots of a node need of it. */
+/** The parts of a node that {@link Snapshots} uses. */
 export interface SnapshotHost {
   step(input: Input): readonly Effect[];
   emit(event: NodeEvent): void;
   fail(error: unknown): void;
   isHalted(): boolean;
-  /** What the state machine has applied, with its term and configuration; null where the log no longer tells. */
+  /** The last applied index, with its term and configuration; null if the log no longer has the term of that index. */
   applied(): { readonly index: LogIndex; readonly term: Term; readonly configuration: Configuration } | null;
   readonly schedule: SnapshotSchedule;
   readonly raft: Pick<Raft, 'snapshot' | 'view'>;
-  /** After a failure, another snapshot may be tried. */
+  /** Called when the pause after a failure has ended, so that another snapshot may be tried. */
   onRested(): void;
 }
 
@@ -52,11 +52,11 @@ export class Snapshots {
   readonly #incarnation: string;
   #made = 0;
   #taking: Promise<void> | null = null;
-  /** Set while no snapshot is begun unasked, as one has just failed. */
+  /** Set during the pause after a failed snapshot, in which no snapshot is started automatically. */
   #cancelRest: Cancel | null = null;
   #receiving = false;
   #lastSendFailed = false;
-  /** Snapshots that were received, and are being restored or wait for it. */
+  /** The number of received snapshots that are being restored or are waiting to be restored. */
   #restoring = 0;
   #pruned: Promise<unknown> = Promise.resolve();
 
@@ -67,8 +67,8 @@ export class Snapshots {
   }
 
   /**
-   * Takes a snapshot of the applied state. If one is already being taken, the caller gets a snapshot that is at least
-   * as new as its call. Resolves with whether there is such a snapshot.
+   * Takes a snapshot of the applied state. Even if another snapshot is already in progress, the result covers at least
+   * the state at the time of this call. Resolves with whether such a snapshot exists.
    */
   async take(): Promise<boolean> {
     const wanted = this.#host.applied()?.index ?? 0;
@@ -105,7 +105,8 @@ export class Snapshots {
     if (typeof wrapSnapshot !== 'function') return this.#take();
     let taking: Promise<void> | undefined;
     const take = (): Promise<void> => (taking ??= this.#host.isHalted() ? Promise.resolve() : this.#take());
-    // A wrapper that forgets `take`, or does not wait for it, must not leave the snapshot due for ever.
+    // Calls `take` afterwards in any case. Otherwise a wrapper that forgets to call or await `take` would leave the
+    // snapshot due forever.
     return new Promise((resolve) => resolve(wrapSnapshot(take))).then(take, (error: unknown) =>
       this.#host.fail(error),
     );
@@ -120,7 +121,7 @@ export class Snapshots {
     return this.#taking !== null || this.#cancelRest !== null;
   }
 
-  /** The node stops. */
+  /** Cancels the pause's timer when the node stops. */
   end(): void {
     this.#cancelRest?.();
   }
@@ -152,7 +153,10 @@ export class Snapshots {
     }
   }
 
-  /** A received snapshot is needed until `installed` resolves. Older ones go then: the node may never get to take one. */
+  /**
+   * Keeps a received snapshot until `installed` resolves, and then prunes older snapshots. They are pruned here because
+   * the node may never take a snapshot of its own.
+   */
   async keepUntil(installed: Promise<void>): Promise<void> {
     this.#restoring++;
     try {
@@ -165,7 +169,8 @@ export class Snapshots {
   }
 
   /**
-   * Prunes run one at a time, or two would remove the same file. None runs while a stored snapshot is still to be read.
+   * Prunes run one at a time, because two concurrent prunes would remove the same file. No prune runs while a stored
+   * snapshot is waiting to be restored.
    */
   #prune(keep: number = KEPT): Promise<void> {
     const pruned = this.#pruned.then(async () => {
@@ -209,15 +214,19 @@ export class Snapshots {
     return ok;
   }
 
-  /** A voter does not wait for a new snapshot, since commits may wait for it. A failed transfer resumes with the same one. */
+  /**
+   * Whether to take a fresh snapshot before sending one to `to`. A voter is not made to wait for a fresh snapshot,
+   * because commits may depend on that voter. After a failed transfer the same snapshot is used, so that the transfer
+   * can resume.
+   */
   #shouldRenewFor(to: NodeId): boolean {
     if (!this.#host.schedule.isStale || this.#lastSendFailed || this.#cancelRest !== null) return false;
     return !isVoter(this.#host.raft.view().configuration, to);
   }
 
   /**
-   * `latest` may read the whole snapshot to verify it, which `read` does anyway. So the store is asked only after a failure:
-   * the snapshot may be damaged or gone.
+   * The snapshot to send. The store's `latest` may read the whole snapshot to verify it, and `read` verifies it anyway.
+   * So `latest` is called only after a failed transfer, when the snapshot may be damaged or gone.
    */
   async #snapshotToSend(): Promise<SnapshotMeta | null> {
     const known = this.#lastSendFailed ? null : this.#host.raft.snapshot;
@@ -225,8 +234,8 @@ export class Snapshots {
   }
 
   /**
-   * The newest snapshot in the store. If it is damaged or gone, a new one is made first: the log is compacted, so
-   * neither a follower that is behind nor this node after a restart could do without it.
+   * The newest snapshot in the store. If it is damaged or gone, a new snapshot is taken first. The log has been
+   * compacted, so both a lagging follower and this node after a restart depend on a snapshot.
    */
   async #replaceIfLost(): Promise<SnapshotMeta | null> {
     const { snapshotStore } = this.#options;
@@ -243,7 +252,7 @@ export class Snapshots {
     return await snapshotStore.latest();
   }
 
-  /** Says how much of an offered snapshot is here already. */
+  /** Returns how many bytes of an offered snapshot this node has already received. Throws if the offer is refused. */
   async consider(from: NodeId, { term, meta }: SnapshotOffer): Promise<number> {
     if (this.#receiving) throw new RaftError('busy', 'another snapshot is being received');
     const answer = this.#host

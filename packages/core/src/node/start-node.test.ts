@@ -26,7 +26,7 @@ class Counter implements StateMachine<unknown> {
   }
 
   async restore(): Promise<void> {
-    // There is nothing in it.
+    // There is no state to restore.
   }
 }
 
@@ -58,7 +58,7 @@ describe('a node', () => {
   it.each([
     ['a command', (commands: readonly unknown[]) => commands.map(() => Promise.resolve(1))],
     ['all commands', () => Promise.resolve([1]) as unknown as readonly unknown[]],
-  ])('takes no promise for the answer to %s, and leads no more once it failed', async (_, apply) => {
+  ])('fails and stops leading if apply() returns a promise for %s', async (_, apply) => {
     const { events, start, until, leads } = setUp();
     const node = await start(a, { stateMachine: Object.assign(new Counter(), { apply }) });
     await leads(node);
@@ -71,7 +71,7 @@ describe('a node', () => {
     await node.stop();
   });
 
-  it('does not look at the voters that it is started with once others are stored', async () => {
+  it('ignores the option voters once a membership is stored', async () => {
     const { events, logStore, start, until, leads } = setUp();
     await expect(start(a, { voters: [b, c] })).rejects.toMatchObject({
       code: 'invalid_argument',
@@ -90,7 +90,7 @@ describe('a node', () => {
     await again.stop();
   });
 
-  it('tells those that are added later where the first members listen', async () => {
+  it('tells members that are added later the addresses of the initial members', async () => {
     const { hub, start, until, leads } = setUp();
     await expect(start(a, { addresses: { b: '10.0.0.2:7000' } })).rejects.toMatchObject({
       code: 'invalid_argument',
@@ -119,13 +119,14 @@ describe('a node', () => {
 });
 
 describe('a node that starts from a large snapshot', () => {
-  it('takes the next one no sooner than if it had written it', async () => {
+  it('takes its next snapshot no sooner than if it had written the large snapshot itself', async () => {
     const { start, until, logStore } = setUp();
     const snapshotStore = new MemorySnapshotStore();
     const mib = new Uint8Array(1_048_576);
     const meta = { index: logIndex(1), term: term(1), id: 's1', configuration: configuration([a]) };
     await snapshotStore.write(meta, checkedChunks(mib));
-    // 16 MiB allow 96 MiB of log at least; a snapshot of unknown size, 80 at most.
+    // After a snapshot of 16 MiB, the log may grow to at least 96 MiB. If the snapshot's size were unknown, the limit
+    // would be at most 80 MiB.
     snapshotStore.read = async function* () {
       for (let count = 0; count < 16; count++) yield await Promise.resolve(mib);
     };

@@ -8,7 +8,7 @@ export function statusOf(view: RaftView, applied: LogIndex, hasEnded: boolean): 
   const { voters, learners } = configuration;
   // While a received snapshot is being restored, the state is still the one that was applied before.
   const snapshot = view.snapshot > applied ? applied : view.snapshot;
-  // Whatever a node was when it ended, it neither leads nor follows now.
+  // A node that has ended is reported as a follower without a leader, whatever its last role was.
   const { role, leader } = hasEnded ? ({ role: 'follower', leader: null } as const) : view;
   return {
     id,

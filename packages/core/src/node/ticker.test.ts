@@ -11,7 +11,7 @@ class StallingClock extends VirtualClock {
   }
 }
 
-it('a stall before an input does not count as the leader’s silence after it', () => {
+it('the ticker does not count a stall before an input as silence of the leader after that input', () => {
   const clock = new StallingClock();
   let [idleTicks, taken] = [0, 0];
   const ticker = new Ticker(clock, 20, {
@@ -28,7 +28,7 @@ it('a stall before an input does not count as the leader’s silence after it', 
   expect(taken).toBe(1);
 });
 
-it('a leader that stalls between the inputs of one turn makes up for one heartbeat interval only', () => {
+it('a leader that stalls between the inputs of one turn catches up on at most one heartbeat interval of ticks', () => {
   const clock = new StallingClock();
   let taken = 0;
   const ticker = new Ticker(clock, 20, {

@@ -11,8 +11,8 @@ export interface TickerHost {
 }
 
 /**
- * Turns time into ticks. A node sleeps through the ticks that only count, and takes them when it wakes or before its
- * next input, so the protocol sees the same inputs in the same order.
+ * Converts elapsed time to ticks. A node sleeps through idle ticks, which only advance counters. It runs them when it
+ * wakes or before its next input, so the protocol sees the same inputs in the same order as without sleeping.
  */
 export class Ticker {
   readonly #clock: Clock;
@@ -22,9 +22,12 @@ export class Ticker {
   #isStopped = false;
   /** When the last tick was due. */
   #since = 0;
-  /** Ticks from then until the timer fires; more than one while the node sleeps. */
+  /** The number of ticks from `#since` until the timer fires; more than one while the node sleeps. */
   #span = 1;
-  /** A process that woke late takes single ticks until one is on time, so that it reads its messages between them. */
+  /**
+   * Whether the process woke late. It then runs single ticks until one is on time, so that it reads its messages
+   * between the ticks.
+   */
   #isLate = false;
 
   constructor(clock: Clock, tickMs: number, host: TickerHost) {
@@ -44,7 +47,7 @@ export class Ticker {
     this.#cancel();
   }
 
-  /** Takes the ticks that have passed in sleep. */
+  /** Runs the ticks that have passed while the node slept. */
   beforeInput(): void {
     if (this.#span === 1) return;
     const now = this.#clock.monotonicNow();
@@ -56,12 +59,12 @@ export class Ticker {
     this.#host.tick(passed, now);
   }
 
-  /** Shortens or extends the sleep to what is due now. */
+  /** Shortens or extends the sleep, because the input may have changed when the next work is due. */
   afterInput(): void {
     const span = this.#nextSpan();
     if (span === this.#span) return;
     const passedMs = this.#clock.monotonicNow() - this.#since;
-    // A tick that is overdue comes first, or a stall before this input would count as silence after it.
+    // An overdue tick must run first. Otherwise a stall before this input would count as silence after it.
     if (this.#span === 1 && passedMs >= this.#tickMs) return;
     this.#span = span;
     this.#setTimer(Math.max(0, span * this.#tickMs - passedMs));
@@ -70,7 +73,8 @@ export class Ticker {
   #wake(): void {
     const now = this.#clock.monotonicNow();
     const passedMs = now - this.#since;
-    // A process that wakes late may have stalled for as long before, and has not read what its leader sent meanwhile.
+    // If the process wakes late, it may have been stalled for just as long before the timer was due, without reading
+    // its leader's messages. So the delay is subtracted from the ticks to run.
     const late = Math.max(0, Math.floor(passedMs / this.#tickMs) - this.#span);
     const ticks = Math.max(this.#span - late, ticksDue(this.#host.role(), passedMs, this.#tickMs));
     this.#span = 1;

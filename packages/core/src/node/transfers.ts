@@ -2,8 +2,8 @@ import type { NodeId } from '../raft/types.ts';
 import type { NodeEvent } from './types.ts';
 
 /**
- * The callers that wait for a leadership transfer to end. There is one transferee at a time, so a transfer to another
- * node ends the wait for the first.
+ * The callers that wait for a leadership transfer to end. Only one transfer runs at a time, so a transfer to another
+ * node ends the wait for the previous transfer.
  */
 export class Transfers {
   readonly #emit: (event: NodeEvent) => void;
@@ -21,7 +21,10 @@ export class Transfers {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** The hand-over that was under way has ended; one that never began, because it was refused, is not spoken of. */
+  /**
+   * Reports that the transfer in progress has ended. No event is emitted for a transfer that was refused and so never
+   * began.
+   */
   ended(): void {
     if (this.#to === null) return;
     this.#to = null;

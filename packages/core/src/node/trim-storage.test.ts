@@ -22,7 +22,7 @@ async function hasEntry({ log }: RunningMember, index: number): Promise<boolean>
   return (await log.read(logIndex(index), logIndex(index), 1)) !== null;
 }
 
-it('keeps one snapshot and no entry before it, and the node restarts from that', async () => {
+it('trimStorage keeps one snapshot and none of the entries that it covers, and the node can restart from that snapshot', async () => {
   await follower.node.takeSnapshot();
   const prune = vi.spyOn(follower.snapshots, 'prune');
   expect(await follower.node.trimStorage()).toBe(true);
@@ -32,7 +32,7 @@ it('keeps one snapshot and no entry before it, and the node restarts from that',
   expect(cluster.member(follower.id).machine.text).toBe('a');
 });
 
-it('keeps entries for a late follower until it has them', async () => {
+it('trimStorage keeps entries until a lagging follower has received them', async () => {
   cluster.hub.cut.add(follower.id);
   await cluster.propose(leader, 'b');
   const { last } = leader.node.status();
@@ -45,7 +45,7 @@ it('keeps entries for a late follower until it has them', async () => {
   expect(await hasEntry(leader, last)).toBe(false);
 });
 
-it('removes nothing if the new snapshot cannot be read back', async () => {
+it('trimStorage removes nothing if the new snapshot cannot be read back', async () => {
   vi.spyOn(follower.snapshots, 'latest').mockResolvedValue(null);
   const prune = vi.spyOn(follower.snapshots, 'prune');
   expect(await follower.node.trimStorage()).toBe(false);

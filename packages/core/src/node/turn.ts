@@ -11,7 +11,7 @@ export interface Gathered<Result> {
   readonly reads: readonly SettleRead[];
 }
 
-/** Gathers until the work at hand is done. */
+/** Collects proposals and reads until the current task has finished. */
 export class Turn<Result> {
   readonly #clock: Clock;
   readonly #onEnd: (gathered: Gathered<Result>) => void;

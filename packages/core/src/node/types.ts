@@ -31,7 +31,10 @@ export interface PeerStatus {
   readonly recentlyActive: boolean;
 }
 
-/** A node at a glance. `snapshot <= applied <= commit <= last` always holds. One that has stopped or failed is a follower without a leader. */
+/**
+ * A summary of a node's state. `snapshot <= applied <= commit <= last` always holds. A node that has stopped or failed
+ * is shown as a follower without a leader.
+ */
 export interface NodeStatus {
   readonly id: NodeId;
   readonly role: Role;
@@ -41,9 +44,12 @@ export interface NodeStatus {
   readonly applied: LogIndex;
   readonly commit: LogIndex;
   readonly last: LogIndex;
-  /** Set while entries are missing that this node lost to damage: it follows, but does not campaign. */
+  /**
+   * Set while this node is missing entries that it lost to disk damage. Such a node follows a leader, but does not
+   * campaign.
+   */
   readonly lost: LostEntries | null;
-  /** The voters and learners in effect; see `configuration` for the whole of it. */
+  /** The voters and learners in effect. See `configuration` for the complete configuration. */
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly configuration: Configuration;
@@ -51,27 +57,27 @@ export interface NodeStatus {
   readonly peers: readonly PeerStatus[];
 }
 
-/** Everything that can be seen of a node, for checks and pictures. */
+/** A node's full observable state, for checks and visualizations. */
 export interface NodeInspection {
   readonly view: RaftView;
   readonly applied: LogIndex;
-  /** The term of the entry at `index`, as far as it is in the log. */
+  /** The term of the entry at `index`; undefined if the log does not have it. */
   termAt(index: LogIndex): Term | undefined;
 }
 
-/** Hears of a step of the protocol. */
+/** A callback that is called after each step of the protocol. */
 export type StepWatch = (input: Input, effects: readonly Effect[], view: RaftView) => void;
 
 /**
- * A mistake of the program or its operator, after which the node goes on. `message` names the remedy.
+ * A mistake of the program or its operator that does not stop the node. `message` describes the remedy.
  *
  * - `data_lost`: `node` lacks entries that it had acknowledged.
- * - `empty_voter`: this node has an empty log and was asked to vote in a cluster with a history.
- * - `history_conflict`: the leader `node` contradicts what is committed here.
+ * - `empty_voter`: this node has an empty log and was asked to vote in a cluster that already has entries.
+ * - `history_conflict`: the log of the leader `node` contradicts entries that are committed on this node.
  * - `empty_snapshot`: a snapshot of 0 bytes was found.
  * - `unreadable_snapshot`: the store failed to verify the newest snapshot with `error`, so the node takes a new one.
  * - `callback_threw`: a callback of `propose` or `read` threw `error`.
- * - `slow_election`: the election timeout was too short to replace a leader at the first attempts.
+ * - `slow_election`: the election timeout was too short for a new leader to be elected in the first attempts.
  * - `suspicious_option`: an option seems misspelt, or the state machine lacks `snapshot` or `restore`.
  */
 export interface NodeWarning {
@@ -90,7 +96,7 @@ export interface NodeWarning {
   readonly error?: Error;
 }
 
-/** What happens on a node, as it happens; for logs, metrics and pictures. */
+/** The events that a node emits as they happen, for logs, metrics and visualizations. */
 export type NodeEvent =
   | {
       readonly type: 'started';
@@ -105,7 +111,7 @@ export type NodeEvent =
   | { readonly type: 'truncated'; readonly term: Term; readonly from: LogIndex; readonly through: LogIndex }
   | { readonly type: 'snapshot-taken'; readonly index: LogIndex; readonly term: Term }
   /**
-   * No snapshot was taken at `index`, and the log keeps growing. If the disk had no room, the node tries again in a
+   * No snapshot was taken at `index`, and the log keeps growing. If the disk was full, the node tries again in a
    * second. If the state machine's `snapshot()` failed, it tries again in a minute.
    */
   | { readonly type: 'snapshot-postponed'; readonly index: LogIndex; readonly error: Error }
@@ -122,7 +128,10 @@ export type NodeEvent =
   | { readonly type: 'removed'; readonly index: LogIndex }
   | { readonly type: 'transfer-started'; readonly to: NodeId }
   | { readonly type: 'transfer-ended' }
-  /** How far things have come, on a leader its peers' as well; at most once a tick, within two heartbeat intervals of a change. */
+  /**
+   * The node's progress and, on a leader, the progress of its peers. Emitted at most once per tick, and within two
+   * heartbeat intervals of a change.
+   */
   | {
       readonly type: 'progress';
       readonly commit: LogIndex;
@@ -130,12 +139,10 @@ export type NodeEvent =
       readonly last: LogIndex;
       readonly peers: readonly PeerStatus[];
     }
-  /** Something came in that no honest and up-to-date node sends; it changed nothing. */
+  /** The node received a message that no correct and up-to-date node sends. The message had no effect. */
   | { readonly type: 'ignored'; readonly from: NodeId; readonly reason: IgnoredReason }
   | NodeWarning
-  /**
-   * This node has stopped for good. Its program should end the process, or start a new node once the cause is fixed.
-   */
+  /** This node has stopped permanently. The program should exit, or start a new node once the cause is fixed. */
   | { readonly type: 'failed'; readonly error: Error }
   | { readonly type: 'stopped' };
 
@@ -143,9 +150,9 @@ export type NodeEvent =
 export interface NodeOptions<Result> {
   readonly id: NodeId;
   /**
-   * The voters with which the cluster begins. The list must be the same on each of them and at every start. It is
-   * ignored once the members were changed or a snapshot was taken, since the stored data then name the members. A node
-   * that will be added to a cluster begins with an empty list.
+   * The cluster's initial voters. The list must be the same on each of these voters and at every start. It is ignored
+   * once the membership has changed or a snapshot was taken, because the stored data then contains the members. A node
+   * that will be added to an existing cluster starts with an empty list.
    */
   readonly voters: readonly NodeId[];
   /**
@@ -159,7 +166,10 @@ export interface NodeOptions<Result> {
   readonly stateMachine: StateMachine<Result>;
   readonly clock: Clock;
   readonly random: Random;
-  /** Hears every event from the very first, `started`, on; `subscribe` only what comes later. Without any listener, failures and warnings go to standard error. */
+  /**
+   * Receives every event, beginning with `started`, whereas `subscribe` receives only later events. If there is no
+   * listener at all, failures and warnings go to standard error.
+   */
   readonly onEvent?: (event: NodeEvent) => void;
   /**
    * For a state machine whose state must not change while it is read in pieces. Called before each batch with the next
@@ -167,7 +177,10 @@ export interface NodeOptions<Result> {
    * resolves.
    */
   readonly applyGate?: ((entries: readonly Entry[]) => number | Promise<void>) | undefined;
-  /** Called for each snapshot that the node wants. It calls `take` once, now or later, and resolves when that has. */
+  /**
+   * Called whenever the node wants to take a snapshot. The function must call `take` once, now or later, and resolve
+   * when `take` has resolved.
+   */
   readonly wrapSnapshot?: ((take: () => Promise<void>) => Promise<void>) | undefined;
   /**
    * For tests. Called once with the node's initial state. The function that it returns is called after every step of
@@ -175,7 +188,7 @@ export interface NodeOptions<Result> {
    * whether Raft allows such a step.
    */
   readonly watchSteps?: (begin: NodeInspection) => StepWatch;
-  /** Between two heartbeats of a leader. Default 100. */
+  /** The interval between a leader's heartbeats. Default 100. */
   readonly heartbeatMs?: number;
   /**
    * A follower campaigns after it has heard nothing for a random time between this value and twice this value. Each
@@ -185,19 +198,25 @@ export interface NodeOptions<Result> {
   /** A snapshot is taken when this many entries were applied since the last one. Default 1,000,000. */
   readonly snapshotEveryEntries?: number;
   /**
-   * A snapshot is also taken when this many bytes of commands were applied since the last one. The default is eight
-   * times the size of the last snapshot, kept between 64 and 128 MiB, but at least that size, so that snapshots at most
-   * about double the bytes written. It varies at random by a quarter each time, so that members do not write their
-   * snapshots together.
+   * A snapshot is also taken when this many bytes of commands were applied since the last snapshot. The default is
+   * eight times the size of the last snapshot, clamped to between 64 and 128 MiB. However, it is never less than the
+   * size of that snapshot, so snapshots at most roughly double the bytes written to disk. The default varies at random
+   * by up to a quarter each time, so that members do not write their snapshots simultaneously.
    */
   readonly snapshotEveryBytes?: number;
-  /** How fast a snapshot is sent to one follower, in bytes per second. Default: as fast as it takes it. */
+  /**
+   * How fast a snapshot is sent to one follower, in bytes per second. Default: as fast as the follower can receive it.
+   */
   readonly snapshotBytesPerSecond?: number;
-  /** How many entries that a snapshot covers stay in the log, for followers that lag a little. Default 1,000. */
+  /**
+   * The number of entries that stay in the log although a snapshot covers them, for followers that lag a little.
+   * Default 1,000.
+   */
   readonly keepEntries?: number;
   /**
-   * A leader keeps up to this many for a follower that answers and is later than that. Unless this is 0, it also keeps all
-   * that follow a snapshot which it has sent, while the receiver catches up. Default 10,000.
+   * A leader keeps up to this many entries for a responsive follower that lags by more than `keepEntries`. Unless this
+   * option is 0, a leader that has sent a snapshot also keeps all entries after that snapshot while the receiver
+   * catches up. Default 10,000.
    */
   readonly keepEntriesForSlow?: number;
   /**
@@ -213,24 +232,33 @@ export interface NodeOptions<Result> {
   readonly maxAppendBytes?: number;
   /** Proposals beyond this many bytes waiting for commit are refused with `busy`. Default 64 MiB. */
   readonly maxUncommittedBytes?: number;
-  /** So are proposals, passed on by followers or not, while more bytes are committed and not applied here. Default 64 MiB. */
+  /**
+   * Proposals are also refused with `busy` while more than this many bytes are committed but not yet applied on this
+   * node. That includes proposals forwarded by followers. Default 64 MiB.
+   */
   readonly maxUnappliedBytes?: number;
   /** A longer command is refused with `invalid_argument`. Default 8 MiB. */
   readonly maxCommandBytes?: number;
   /**
-   * Whether a follower forwards proposals to the leader, each at most once. Default false, so that they fail with
-   * `not_leader`. If a forwarded proposal loses its answer, its leader or its place in the log, it fails with
-   * `not_leader` if it certainly did not run, and with `outcome_unknown` otherwise. That happens at the latest after
-   * two election timeouts without any leader.
+   * Whether a follower forwards proposals to the leader. Each proposal is forwarded at most once. The default is false,
+   * and proposals on a follower then fail with `not_leader`.
+   *
+   * A forwarded proposal fails if its answer is lost, the leader changes, or another entry takes its place in the log.
+   * The code is `not_leader` if the command certainly did not run, and `outcome_unknown` otherwise. At the latest, the
+   * proposal fails after two election timeouts without any leader.
    */
   readonly forwardProposals?: boolean;
   /**
-   * Lets a leader answer reads without asking a majority, for as long as no other node can have been elected (thesis §6.4.1).
-   * `maxClockDrift` is how much faster or slower than real time any node's monotonic clock may run, such as 0.05; reads
-   * are stale if a clock does worse. All nodes of a cluster must have the same setting. Default: no leases.
+   * Lets a leader answer reads without asking a majority, for as long as no other node can have been elected (thesis
+   * §6.4.1). `maxClockDrift` is the fraction by which any node's monotonic clock may run faster or slower than real
+   * time, such as 0.05. If a clock drifts more than that, reads can be stale. All nodes of a cluster must have the same
+   * setting. Default: no leases.
    */
   readonly leases?: { readonly maxClockDrift: number };
-  /** What a leader does once it is no longer a member: make its best follower campaign (the default), or merely stop. */
+  /**
+   * What a leader does once it is no longer a member. It either asks its most up-to-date follower to campaign (the
+   * default), or merely steps down.
+   */
   readonly removedLeader?: 'hand-over' | 'step-down';
   /**
    * Whether a node with an empty log votes for a candidate that has entries. Such a node cannot distinguish its first
@@ -239,9 +267,11 @@ export interface NodeOptions<Result> {
    */
   readonly voteWhenEmpty?: boolean;
   /**
-   * An entry that this node knew to be committed before this start. Raft stores no commit index, so without it a restarted node
-   * lets a leader replace any entry after its snapshot, even one that was elected with the vote of a lost disk. With it, the node
-   * keeps its log up to there, and warns with `history_conflict`. It also applies these entries without waiting for a leader.
+   * An entry that this node knew to be committed before this start. Raft does not store the commit index. So without
+   * this option, a restarted node lets a leader replace any entry after its snapshot, even if that leader was elected
+   * with the vote of a node that had lost its disk. With this option, the node keeps its log up to this entry, and
+   * reports a conflicting leader with the warning `history_conflict`. It also applies these entries without waiting for
+   * a leader.
    */
   readonly committed?: LogPosition | undefined;
   /** What happens when a callback or a listener throws: a warning (the default), or the node fails. */

@@ -1,4 +1,7 @@
-/** Names the kind of a value, for a message about a wrong argument. Its content may be large or secret. */
+/**
+ * Names the kind of a value, for a message about a wrong argument. The value itself is not shown, because it may be
+ * large or secret.
+ */
 export function kindOf(value: unknown): string {
   if (value === null) return 'null';
   if (typeof value !== 'object') return typeof value;
@@ -17,7 +20,9 @@ export function asError(error: unknown): Error {
   return new Error(typeof error === 'string' ? error : `${kindOf(error)} was thrown`, { cause: error });
 }
 
-/** A copy with memory of its own, and of the same class: `slice` of a `Buffer` would share the memory. */
+/**
+ * Copies bytes into new memory and keeps their class. The `slice` method of a `Buffer` would share the memory instead.
+ */
 export function copyOf(bytes: Uint8Array): Uint8Array {
   return Uint8Array.prototype.slice.call(bytes);
 }

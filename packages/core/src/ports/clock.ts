@@ -4,14 +4,17 @@ export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 /** Stops a timer; calling it twice, or after the timer fired, does nothing. */
 export type Cancel = () => void;
 
-/** Time. Code that runs on a node has no other source of it. */
+/** The only source of time for code that runs on a node. */
 export interface Clock {
   /** Milliseconds, with fractions, from a fixed but unknown moment. Never goes back. */
   monotonicNow(): number;
-  /** Milliseconds since the Unix epoch, for people to read; it may jump and never decides anything. */
+  /** Milliseconds since the Unix epoch, for display only. This time may jump, so no decision depends on it. */
   wallNow(): number;
   /** Calls `run` once, after at least `delayMs` milliseconds. */
   schedule(delayMs: number, run: () => void): Cancel;
-  /** Calls `run` once, when the work at hand is done and before any timer; collects what one turn produced. */
+  /**
+   * Calls `run` once, after the current task and before any timer. It is used to batch the work of one turn of the
+   * event loop.
+   */
   defer(run: () => void): void;
 }

@@ -3,26 +3,33 @@ import type { Entry, HardState, LogIndex, LogPosition, LostEntries, OmittedEntri
 /** What a log store holds when a node starts. */
 export interface StoredLog {
   readonly hardState: HardState;
-  /** The position just before the first stored entry: where the log was compacted or reset to; index 0 for a whole log. */
+  /**
+   * The position just before the first stored entry, up to which the log was compacted or reset. Its index is 0 if the
+   * log is complete.
+   */
   readonly base: LogPosition;
-  /** Set where entries at the beginning were not loaded. */
+  /** Set if entries at the beginning were not loaded. */
   readonly omitted?: OmittedEntries;
   /** The stored entries, contiguous, from `base.index + 1` or from the entry after the omitted ones. */
   readonly entries: readonly Entry[];
   /**
-   * Set if entries were lost to damage. The node may then follow, but must not campaign, and votes only for a candidate
-   * that has everything it had. This lasts until its log holds an entry of a later term, or follows a snapshot of one.
+   * Set if entries were lost to disk damage. The node may then follow a leader, but must not campaign, and votes only
+   * for a candidate that has all the entries that this node had. These restrictions last until the node's log holds an
+   * entry of a later term, or follows a snapshot of a later term.
    */
   readonly lost?: LostEntries;
   /**
-   * The entries salvaged from beyond the damage, if the log's former contents can be determined. They ascend, and the
-   * last is at `lost.last`. There may be gaps between them, and before the first. The entries missing in a gap all have
-   * the same term as the entries on both sides of it.
+   * The entries salvaged from beyond the damage, if the log's former contents can be determined. They are in ascending
+   * order, and the last is at `lost.last`. There may be gaps between them, and before the first. The entries that are
+   * missing in a gap all have the same term as the entries on both sides of that gap.
    */
   readonly salvaged?: readonly Entry[];
 }
 
-/** One write: both parts become durable together, or, after a crash, a prefix of "hard state, then entries" does. */
+/**
+ * One write. Its hard state and its entries become durable together. After a crash, only a prefix of the write may be
+ * durable, with the hard state coming before the entries.
+ */
 export interface LogWrite {
   readonly hardState: HardState | null;
   /**
@@ -40,13 +47,14 @@ export interface LogWrite {
  */
 export interface LogStore {
   /**
-   * Reads what is stored. Called once, before anything else. Of entries up to `omitThrough` only the terms are needed; a
-   * store need not load more.
+   * Reads the stored state. Called once, before any other method. For entries up to `omitThrough`, only the terms are
+   * needed, so a store need not load their data.
    */
   load(omitThrough?: LogIndex): Promise<StoredLog>;
   /**
-   * Reads entries from `from` on, through `through`, until their data exceed `maxBytes`; the first is always among them.
-   * Null where they were compacted away or replaced. Only for entries whose `append` has resolved.
+   * Reads the entries from `from` to `through` inclusive, and stops early once their data exceed `maxBytes`. The first
+   * entry is always included. Returns null if the entries were compacted away or replaced. Call this only for entries
+   * whose `append` has resolved.
    */
   read(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[] | null>;
   /** Resolves when `write` would survive a crash. */
@@ -58,8 +66,8 @@ export interface LogStore {
   /** Replaces the whole log by an empty one that begins after `base`, keeping term and vote. */
   reset(base: LogPosition): Promise<void>;
   /**
-   * Whether space for more than the log has is about to run out: a node takes no commands then. What it must append all
-   * the same still finds room. Default: it never is.
+   * Whether the log is about to run out of space. The node then accepts no new commands. There must still be enough
+   * space for the entries that the node has to append anyway. If this method is missing, space is never considered low.
    */
   isSpaceLow?(): boolean;
   /** Makes everything durable and releases the store. Safe to call twice. */

@@ -2,7 +2,10 @@ import type { SnapshotMeta } from '../raft/types.ts';
 
 /** A node's durable snapshots. */
 export interface SnapshotStore {
-  /** The newest complete snapshot, or null. A snapshot that fails its checksum is an error, never skipped in silence. */
+  /**
+   * The newest complete snapshot, or null. A snapshot that fails its checksum causes an error, and is never silently
+   * skipped.
+   */
   latest(): Promise<SnapshotMeta | null>;
   /**
    * Stores a snapshot that this node has taken. Once the promise resolves, the snapshot survives a crash. If `chunks`

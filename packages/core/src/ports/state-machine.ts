@@ -1,6 +1,6 @@
 import type { Entry } from '../raft/types.ts';
 
-/** The bytes of a state: at once, or in parts. */
+/** The bytes of a state, either as one array or as a stream of chunks. */
 export type SnapshotBytes = Uint8Array | AsyncIterable<Uint8Array>;
 
 /**
@@ -9,8 +9,9 @@ export type SnapshotBytes = Uint8Array | AsyncIterable<Uint8Array>;
  */
 export interface StateMachine<Result> {
   /**
-   * Applies committed commands in order and returns one result for each. Must not fail: refusing is a result; nor answer with a promise.
-   * An entry's `data` may be a view of a much larger buffer, so copy what the state keeps, as with `new Uint8Array(data)`.
+   * Applies committed commands in order and returns one result for each. It must not throw, so express the refusal of a
+   * command as a result. It must not return a promise either. An entry's `data` may be a view of a much larger buffer,
+   * so copy any bytes that the state keeps, for example with `new Uint8Array(data)`.
    */
   apply(commands: readonly Entry[]): readonly Result[];
   /**
@@ -19,6 +20,6 @@ export interface StateMachine<Result> {
    * kept, and another snapshot is tried later.
    */
   snapshot(): SnapshotBytes;
-  /** Replaces the state by the one that `chunks` was captured from. Must read all of them before it resolves. */
+  /** Replaces the state with the snapshot in `chunks`. It must read all chunks before it resolves. */
   restore(chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }

@@ -1,7 +1,10 @@
 import type { Message } from '../raft/message.ts';
 import type { NodeId, SnapshotMeta, Term } from '../raft/types.ts';
 
-/** A snapshot that a leader of `term` sends to a follower whose next entry it no longer has (Raft figure 13). */
+/**
+ * A snapshot that a leader of `term` sends to a follower, because the leader no longer has the next entry that the
+ * follower needs (Raft figure 13).
+ */
 export interface SnapshotOffer {
   readonly term: Term;
   readonly meta: SnapshotMeta;
@@ -10,17 +13,20 @@ export interface SnapshotOffer {
 /** Short facts that a node tells its peers when it connects, such as the address its clients use. */
 export type PeerFacts = Readonly<Record<string, string>>;
 
-/** The bytes of a snapshot from `offset` on; may be asked for again when a connection breaks. */
+/** Reads the bytes of a snapshot from `offset` on. It may be called again after a connection has broken. */
 export type ReadSnapshot = (offset: number) => AsyncIterable<Uint8Array>;
 
-/** What a transport does with what it receives. */
+/** The callbacks through which a transport delivers what it receives. */
 export interface TransportHandler {
   onMessage(from: NodeId, message: Message): void;
-  /** Resolves with how many bytes of the offered snapshot are here already; rejects when it is refused. */
+  /**
+   * Resolves with the number of bytes of the offered snapshot that this node already has. Rejects if the offer is
+   * refused.
+   */
   onSnapshotOffer(from: NodeId, offer: SnapshotOffer): Promise<number>;
   /**
-   * Takes the bytes of a snapshot, whose offer was just accepted, from that very `offset` on. Resolves when it is stored
-   * and need not be sent again.
+   * Receives the bytes of a snapshot whose offer was just accepted, starting at the `offset` that the offer returned.
+   * Resolves when the snapshot is stored and need not be sent again.
    */
   onSnapshot(
     from: NodeId,
@@ -33,8 +39,8 @@ export interface TransportHandler {
 }
 
 /**
- * The way to the other nodes. Messages may be lost, duplicated, delayed and reordered, never altered and never
- * attributed to another sender.
+ * The connection to the other nodes. Messages may be lost, duplicated, delayed and reordered. They must never be
+ * altered or attributed to another sender.
  */
 export interface Transport {
   start(handler: TransportHandler): Promise<void>;

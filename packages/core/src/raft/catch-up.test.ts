@@ -8,8 +8,8 @@ function wait(catchUp: CatchUp, ticks: number): void {
   for (let count = 0; count < ticks; count++) catchUp.tick();
 }
 
-describe('a newcomer has caught up', () => {
-  it('once it holds what the leader held when the round began, if that took less than an election timeout', () => {
+describe('a new member', () => {
+  it("has caught up once it holds the leader's log as of the start of the round, if the round took less than an election timeout", () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, LIMIT - 1);
     catchUp.reached(99, 150, 150);
@@ -18,7 +18,7 @@ describe('a newcomer has caught up', () => {
     expect(catchUp.done).toBe(true);
   });
 
-  it('not in a round that took an election timeout: another begins, to where the leader is by then', () => {
+  it("has not caught up if the round took an election timeout, and starts another round up to the leader's new last entry", () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, LIMIT);
     catchUp.reached(100, 150, 150);
@@ -30,7 +30,7 @@ describe('a newcomer has caught up', () => {
     expect(catchUp.done).toBe(true);
   });
 
-  it('not as long as every round takes too long, however many there are', () => {
+  it('does not catch up while every round takes too long, however many rounds there are', () => {
     const catchUp = new CatchUp(100, LIMIT);
     for (let round = 1; round <= 50; round++) {
       wait(catchUp, LIMIT);
@@ -39,33 +39,33 @@ describe('a newcomer has caught up', () => {
     }
   });
 
-  it('after a slow round, if it holds all that is committed: then the voters are no quicker', () => {
+  it('has caught up after a slow round if it holds all committed entries, because the voters are then no faster', () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, 3 * LIMIT);
     catchUp.reached(100, 150, 100);
     expect(catchUp.done).toBe(true);
   });
 
-  it('whenever it holds all that there is: nobody has anything to wait for', () => {
+  it("has caught up whenever it holds the leader's entire log", () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, 1_000);
     catchUp.reached(100, 100, 100);
     expect(catchUp.done).toBe(true);
   });
 
-  it('in the round in which it comes to hold it, not in one that is not over', () => {
+  it('catches up only at the end of a round, not in the middle of a round', () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, LIMIT);
     catchUp.reached(120, 150, 150);
     expect(catchUp.done).toBe(false);
-    // The second round's goal is 150, however much of it was there already.
+    // The goal of the second round is 150, however much of the log the new member already had.
     catchUp.reached(140, 150, 150);
     expect(catchUp.done).toBe(false);
     catchUp.reached(150, 200, 200);
     expect(catchUp.done).toBe(true);
   });
 
-  it('for good: what comes later takes nothing back', () => {
+  it('stays caught up even if it falls behind later', () => {
     const catchUp = new CatchUp(100, LIMIT);
     catchUp.reached(100, 200, 200);
     wait(catchUp, 1_000);
@@ -73,7 +73,7 @@ describe('a newcomer has caught up', () => {
     expect(catchUp.done).toBe(true);
   });
 
-  it('at once with a leader whose log is empty', () => {
+  it("catches up at once if the leader's log is empty", () => {
     const catchUp = new CatchUp(0, LIMIT);
     expect(catchUp.done).toBe(false);
     catchUp.reached(0, 0, 0);

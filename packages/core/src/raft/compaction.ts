@@ -24,7 +24,7 @@ export function compact(state: RaftState, meta: SnapshotMeta): void {
   compactAsLeader(state, current);
 }
 
-/** Drops the entries that are kept although the newest snapshot covers them. */
+/** Drops the entries that were kept although the newest snapshot covers them. */
 export function trimLog(state: RaftState): void {
   const { current } = state;
   const snapshot = state.snapshot?.index ?? 0;

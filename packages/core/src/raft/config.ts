@@ -5,25 +5,29 @@ export interface RaftConfig {
   readonly id: NodeId;
   /** The members until a snapshot or the log has a configuration. Empty for a node that waits to be added. */
   readonly bootstrap: Configuration;
-  /** Decides the chance in election timeouts, and names this start of the node in what it asks of others. */
+  /**
+   * Seeds the random election timeouts. It also identifies this start of the node in the requests that the node sends
+   * to others.
+   */
   readonly seed: number;
   /** The number of ticks between a leader's heartbeats. */
   readonly heartbeatTicks: number;
   /**
-   * A follower campaigns after hearing nothing for this many ticks, up to one less than twice as many by chance. If the
-   * connection to the leader broke as well, and leases are off, its first attempt waits for two heartbeats instead. Each
-   * election that ends without a leader doubles the wait, up to eight times this value.
+   * A follower campaigns after hearing nothing for a random number of ticks, which is at least this value and less than
+   * twice this value. If the connection to the leader broke as well, and leases are off, the first attempt is based on
+   * two heartbeat intervals instead. Each election that ends without a leader doubles the wait, up to eight times this
+   * value.
    */
   readonly electionTicks: number;
   /** The maximum bytes of entry data in one append. A larger entry is sent in an append of its own. */
   readonly maxAppendBytes: number;
-  /** Appends on their way to one follower. */
+  /** The maximum number of appends in flight to one follower. */
   readonly maxInflightAppends: number;
-  /** Bytes of entry data on their way to one follower. */
+  /** The maximum bytes of entry data in flight to one follower. */
   readonly maxInflightBytes: number;
   /** A leader refuses proposals once more than this many bytes wait for their commit. */
   readonly maxUncommittedBytes: number;
-  /** How many entries that a snapshot covers stay in the log. */
+  /** The number of entries that stay in the log although a snapshot covers them. */
   readonly keepEntries: number;
   /**
    * The maximum number of entries that a snapshot covers but that stay in the log for a responsive, lagging follower.
@@ -34,16 +38,19 @@ export interface RaftConfig {
    * are read from the store when a follower needs them.
    */
   readonly maxLogMemoryBytes: number;
-  /** Whether a follower passes proposals on to the leader. */
+  /** Whether a follower forwards proposals to the leader. */
   readonly forward: boolean;
   /**
    * How long a leader may answer reads without a majority, counted from the start of a round of heartbeats that a
    * majority answered (thesis §6.4.1). The time is in milliseconds of the leader's own clock, and null disables leases.
-   * It must be shorter than the shortest election timeout by the possible drift of the clocks. All nodes of a cluster
-   * must agree on whether leases are used.
+   * It must be shorter than the shortest election timeout, with a margin for clock drift. All nodes of a cluster must
+   * agree on whether leases are used.
    */
   readonly leaseMs: number | null;
-  /** What a leader does whose removal has committed: make its best follower campaign, or merely stop. */
+  /**
+   * What a leader does once its own removal has committed. It either asks its most up-to-date follower to campaign, or
+   * merely steps down.
+   */
   readonly removedLeader: 'hand-over' | 'step-down';
 }
 

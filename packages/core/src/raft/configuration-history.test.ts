@@ -14,7 +14,7 @@ function entry(index: number, members?: Configuration): Entry {
   return { ...at, kind: 'configuration', data: encodeConfiguration(members) };
 }
 
-/** a from the snapshot at 3, b from 5, c from 6. */
+/** A history with configuration a from the snapshot at index 3, b from index 5, and c from index 6. */
 function history(): ConfigurationHistory {
   return new ConfigurationHistory(of('a'), logIndex(3), [
     entry(4),
@@ -31,7 +31,7 @@ describe('the configuration in effect', () => {
     expect(history().previous).toEqual(of('b'));
   });
 
-  it('is what it began with as long as the log brings no other', () => {
+  it('is the initial configuration until the log contains another', () => {
     const none = new ConfigurationHistory(of('a'), logIndex(0), [entry(1)]);
     expect([none.current, none.index, none.previous]).toEqual([of('a'), 0, null]);
     expect(none.append([entry(2), entry(3)])).toBe(false);
@@ -39,27 +39,27 @@ describe('the configuration in effect', () => {
     expect([none.current, none.index, none.previous]).toEqual([of('d'), 5, of('a')]);
   });
 
-  it('is not taken from entries that the snapshot stands for', () => {
+  it('is not taken from entries that the snapshot covers', () => {
     const behind = [entry(2, of('x')), entry(3, of('y')), entry(4), entry(5, of('b'))];
     const some = new ConfigurationHistory(of('a'), logIndex(3), behind);
     expect(some.at(logIndex(4))).toEqual(of('a'));
     expect(some.previous).toEqual(of('a'));
   });
 
-  it('is the last of several that come at once', () => {
+  it('is the last of several configurations that are appended together', () => {
     const some = history();
     some.append([entry(8, of('d')), entry(9, of('e'))]);
     expect([some.current, some.index, some.previous]).toEqual([of('e'), 9, of('d')]);
   });
 
-  it('cannot be read from bytes that are no configuration', () => {
+  it('cannot be read from an entry with invalid data', () => {
     const broken: Entry = { ...entry(8, of('d')), data: new Uint8Array([1, 2, 3]) };
     expect(() => history().append([broken])).toThrow(InvariantError);
   });
 });
 
-describe('a log that is cut', () => {
-  it('brings back what was in effect before', () => {
+describe('truncating the log', () => {
+  it('restores the configuration that was in effect before the removed entries', () => {
     const some = history();
     expect(some.truncateFrom(logIndex(7))).toBe(false);
     expect(some.current).toEqual(of('c'));
@@ -69,13 +69,13 @@ describe('a log that is cut', () => {
     expect([some.current, some.index, some.previous]).toEqual([of('a'), 3, null]);
   });
 
-  it('brings back the first one at once, over several', () => {
+  it('restores the first configuration if several later configurations are removed at once', () => {
     const some = history();
     expect(some.truncateFrom(logIndex(5))).toBe(true);
     expect(some.current).toEqual(of('a'));
   });
 
-  it('cannot be cut where nothing is known', () => {
+  it('throws if the configuration before the truncation point is unknown', () => {
     expect(() => history().truncateFrom(logIndex(3))).toThrow(InvariantError);
   });
 });
@@ -89,7 +89,7 @@ describe('a snapshot', () => {
     expect(() => some.at(logIndex(2))).toThrow(InvariantError);
   });
 
-  it('lets what only came before it be forgotten, and nothing else', () => {
+  it('lets the history forget only the configurations that were superseded before the snapshot', () => {
     const some = history();
     some.prune(logIndex(4));
     expect(some.at(logIndex(4))).toEqual(of('a'));
@@ -100,7 +100,7 @@ describe('a snapshot', () => {
     expect([some.current, some.index, some.previous]).toEqual([of('c'), 6, null]);
   });
 
-  it('of another node takes the place of all that was known', () => {
+  it('from another node replaces the whole history', () => {
     const some = history();
     some.reset(of('z'), logIndex(20));
     expect([some.current, some.index, some.previous]).toEqual([of('z'), 20, null]);
@@ -109,8 +109,8 @@ describe('a snapshot', () => {
   });
 });
 
-describe('any course of things', () => {
-  /** The log itself, searched from its end: what the history must agree with. */
+describe('after any sequence of operations', () => {
+  /** A reference model that searches the log from its end. The history must agree with it. */
   class Plain {
     #first = { index: 0, members: of('n0') };
     #log: (Configuration | null)[] = [];
@@ -143,7 +143,7 @@ describe('any course of things', () => {
     }
   }
 
-  it('leaves the configuration that a search through the log finds, at every index', () => {
+  it('the history has, at every index, the configuration that a search of the log finds', () => {
     const step = fc.record({
       kind: fc.constantFrom('append', 'configuration', 'truncate', 'snapshot'),
       where: fc.nat(),
@@ -158,7 +158,8 @@ describe('any course of things', () => {
             if (within <= plain.first) continue;
             const before = plain.at(plain.last);
             plain.truncateFrom(within);
-            // Every configuration here is another one, so what is in effect tells whether any entry of one went.
+            // All configurations here are distinct, so the configuration in effect changes exactly if a configuration
+            // entry was removed.
             expect(some.truncateFrom(logIndex(within))).toBe(plain.at(plain.last) !== before);
           } else if (kind === 'snapshot') {
             plain.snapshot(within);

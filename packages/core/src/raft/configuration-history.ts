@@ -9,8 +9,8 @@ interface Stage {
 }
 
 /**
- * The configurations along the log. The newest one is in effect, committed or not (thesis §4.1); when its entry is
- * removed from the log, the one before is in effect again.
+ * The configurations in the log. The newest configuration is in effect, whether or not it is committed (thesis §4.1).
+ * If its entry is removed from the log, the previous configuration takes effect again.
  */
 export class ConfigurationHistory {
   #stages: [Stage, ...Stage[]];
@@ -25,12 +25,12 @@ export class ConfigurationHistory {
     return this.#newest.configuration;
   }
 
-  /** What was in effect before the current one, where that is still known. */
+  /** The configuration that was in effect before the current one, if it is still known. */
   get previous(): Configuration | null {
     return this.#stages.at(-2)?.configuration ?? null;
   }
 
-  /** The index at which the current one came into effect. */
+  /** The index at which the current configuration came into effect. */
   get index(): LogIndex {
     return this.#newest.index;
   }
@@ -74,7 +74,7 @@ export class ConfigurationHistory {
     this.#stages = [{ index, configuration: first }];
   }
 
-  /** Forgets what was in effect before `index` only. */
+  /** Forgets the configurations that had already been superseded at `index`. */
   prune(index: LogIndex): void {
     const kept = this.#stages.findLastIndex((stage) => stage.index <= index);
     const [first, ...others] = this.#stages.slice(Math.max(0, kept));

@@ -23,7 +23,7 @@ const WAITING: Configuration = {
 };
 const JOINT: Configuration = { ...configuration(ids('b', 'c'), ids('a', 'd')), outgoing: ids('a', 'b') };
 
-/** Any configuration that is one: at rest, waiting or joint. */
+/** Generates any valid configuration: at rest, waiting or joint. */
 const anyConfiguration = fc
   .record({
     place: fc.uniqueArray(fc.stringMatching(/^[A-Za-z0-9][A-Za-z0-9._-]{0,8}$/), {
@@ -47,7 +47,7 @@ const anyConfiguration = fc
   });
 
 describe('the members of a configuration', () => {
-  it('vote if they are voters or being left behind as such', () => {
+  it('vote if they are voters or outgoing voters', () => {
     expect(ids('a', 'b', 'c', 'd', 'e').map((id) => isVoter(AT_REST, id))).toEqual([
       true,
       true,
@@ -59,18 +59,18 @@ describe('the members of a configuration', () => {
     expect(ids('a', 'b', 'c', 'd').map((id) => isVoter(JOINT, id))).toEqual([true, true, true, false]);
   });
 
-  it('are named once each, also when they are in several of its lists', () => {
+  it("are listed once each, even if they appear in several of the configuration's lists", () => {
     expect(membersOf(AT_REST)).toEqual(['a', 'b', 'c', 'd']);
     expect(membersOf(WAITING)).toEqual(['a', 'b', 'c', 'd']);
     expect([...membersOf(JOINT)].sort()).toEqual(['a', 'b', 'c', 'd']);
     expect(membersOf(configuration([]))).toEqual([]);
   });
 
-  it('are joint while somebody is being left behind', () => {
+  it('form a joint configuration while there are outgoing voters', () => {
     expect([AT_REST, WAITING, JOINT].map(isJoint)).toEqual([false, false, true]);
   });
 
-  it('are the same in any order', () => {
+  it('compare as equal regardless of their order', () => {
     expect(sameMembership(AT_REST, configuration(ids('c', 'a', 'b'), ids('d')))).toBe(true);
     expect(sameMembership(AT_REST, configuration(ids('a', 'b', 'd'), ids('c')))).toBe(false);
     expect(sameMembership(AT_REST, configuration(ids('a', 'b', 'c')))).toBe(false);
@@ -114,7 +114,7 @@ describe('a configuration', () => {
       expect(whyNoConfiguration(value)).toBeNull();
   });
 
-  it('names a thousand members at most in each list', () => {
+  it('has at most a thousand members in each list', () => {
     const many = Array.from({ length: 1_001 }, (_, position) => nodeId(`n${position}`));
     expect(whyNoConfiguration(configuration(many.slice(0, 1_000)))).toBeNull();
     expect(whyNoConfiguration(configuration(many))).not.toBeNull();
@@ -124,7 +124,7 @@ describe('a configuration', () => {
     expect(whyNoConfiguration({ ...configuration([]), addresses })).not.toBeNull();
   });
 
-  it('comes back from its bytes as it was', () => {
+  it('survives a round trip through its encoding', () => {
     fc.assert(
       fc.property(anyConfiguration, (value) => {
         expect(whyNoConfiguration(value)).toBeNull();
@@ -134,14 +134,14 @@ describe('a configuration', () => {
     );
   });
 
-  it('comes back as a text that says why, from bytes that are none', () => {
+  it('is decoded as an error message if the bytes are invalid', () => {
     for (const data of [bytes(''), bytes('{'), new Uint8Array([0xff]), bytes('nobody')])
       expect(decodeConfiguration(data)).toMatch(/^expected JSON: /);
     expect(decodeConfiguration(bytes('[]'))).toBe('expected an object');
     expect(decodeConfiguration(bytes('{"__proto__":{"voters":[]}}'))).toMatch(/^unknown field "__proto__"/);
   });
 
-  it('is not there in anything that one byte less or other than its own leaves', () => {
+  it('is refused if its encoding is truncated, and is refused or still valid if one byte is changed', () => {
     fc.assert(
       fc.property(anyConfiguration, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, where, change) => {
         const data = encodeConfiguration(value);
@@ -149,7 +149,8 @@ describe('a configuration', () => {
         const spoiled = data.slice();
         spoiled[where % data.length] = (data[where % data.length] ?? 0) ^ change;
         const decoded = decodeConfiguration(spoiled);
-        // A name may have become another name; whatever comes out is either no configuration or a whole one.
+        // The changed byte may merely turn one name into another. The result must be either an error or a valid
+        // configuration.
         if (typeof decoded !== 'string') expect(whyNoConfiguration(decoded)).toBeNull();
       }),
       { numRuns: 300 },

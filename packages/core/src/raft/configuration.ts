@@ -1,10 +1,10 @@
 import { isNodeId, type Configuration, type Membership, type NodeId } from './types.ts';
 
-/** The most members a configuration may name, in each of its lists. */
+/** The maximum number of members in each list of a configuration. */
 const MAX_MEMBERS = 1_000;
 const MAX_ADDRESS_CHARACTERS = 1_000;
 
-/** A configuration at rest. */
+/** Creates a configuration with no membership change in progress. */
 export function configuration(
   voters: readonly NodeId[],
   learners: readonly NodeId[] = [],

@@ -7,7 +7,9 @@ interface DriftingClock {
   lastTickMs: number;
 }
 
-/** Monotonic clocks that run too fast or too slow by up to `maxDrift`, and that no two nodes began at the same time. */
+/**
+ * Monotonic clocks that run too fast or too slow by up to `maxDrift`. Each node's clock has a different starting point.
+ */
 export class DriftingClocks {
   readonly #tickMs: number;
   readonly #clocks: ReadonlyMap<NodeId, DriftingClock>;
@@ -32,7 +34,9 @@ export class DriftingClocks {
     return offsetMs + this.#realMs * rate;
   }
 
-  /** Whether a tick's time has passed by the node's own clock since its last one; if so, this is its next one. */
+  /**
+   * Whether the duration of a tick has passed on the node's own clock since its last tick. If so, records a new tick.
+   */
   takeTick(id: NodeId): boolean {
     const clock = this.#clock(id);
     const now = this.now(id);

@@ -2,13 +2,14 @@ import type { LogIndex } from './types.ts';
 
 interface Write {
   readonly sequence: number;
-  /** The last index of the log that is durable once this write is. */
+  /** The log is durable up to this index once this write is durable. */
   last: number;
 }
 
 /**
- * Knows which part of the log is durable. Writes are numbered and become durable in order, so an acknowledgement names
- * exactly one state of the log: a late one can never vouch for an entry that replaced another at the same index.
+ * Tracks which part of the log is durable. Writes are numbered and become durable in order, so an acknowledgement
+ * refers to exactly one state of the log. A late acknowledgement can therefore never mark an entry as durable that has
+ * since replaced another entry at the same index.
  */
 export class Durability {
   #issued = 0;
@@ -25,7 +26,10 @@ export class Durability {
     return this.#durable as LogIndex;
   }
 
-  /** The number of the newest write, for which a promise to a peer has to wait; 0 if all writes are durable. */
+  /**
+   * The number of the newest write, or 0 if all writes are durable. A message that must remain true after a crash has
+   * to wait for this write.
+   */
   get outstanding(): number {
     return this.#issued > this.#acknowledged ? this.#issued : 0;
   }
@@ -35,19 +39,25 @@ export class Durability {
     return this.#issued + 1;
   }
 
-  /** Notes that entries from `from` on are no longer in the log: no earlier write vouches for them. */
+  /**
+   * Records that the entries from `from` on were removed from the log, so that earlier writes no longer count for those
+   * indexes.
+   */
   truncated(from: LogIndex): void {
     this.#durable = Math.min(this.#durable, from - 1);
     for (const write of this.#pending) write.last = Math.min(write.last, from - 1);
   }
 
-  /** Notes that a snapshot took the place of the log, as write number {@link issue} will make durable. */
+  /**
+   * Records that a snapshot has replaced the log. Nothing counts as durable until the next write from {@link issue} is
+   * acknowledged.
+   */
   reset(): void {
     this.#durable = 0;
     for (const write of this.#pending) write.last = 0;
   }
 
-  /** Numbers a write after which the log is durable up to `last`. */
+  /** Assigns a number to a write that will make the log durable up to `last`. */
   issue(last: LogIndex): number {
     this.#issued++;
     this.#pending.push({ sequence: this.#issued, last });

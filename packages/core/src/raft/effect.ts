@@ -13,8 +13,8 @@ import type {
 } from './types.ts';
 
 /**
- * Make this durable; answer with `persisted`. Sequences grow by one. The entries replace everything at and after the
- * index of the first one.
+ * Make the hard state and the entries durable, and answer with `persisted`. Each write's `sequence` is one greater than
+ * the previous write's. The entries replace everything at and after the index of the first entry.
  */
 export interface PersistEffect {
   readonly type: 'persist';
@@ -32,8 +32,8 @@ export interface SendEffect {
 }
 
 /**
- * Read durable entries that memory no longer holds, for a follower: from `from` on, through `through`, until their data exceed
- * `maxBytes`. Answer with `entries-loaded`.
+ * Read durable entries that are no longer in memory, for a follower. Read from `from` to `through` inclusive, and stop
+ * early once their data exceed `maxBytes`. Answer with `entries-loaded`.
  */
 export interface LoadEntriesEffect {
   readonly type: 'load-entries';
@@ -56,10 +56,15 @@ export interface GiveEntriesEffect {
   readonly maxBytes: number;
 }
 
-/** What a node must do, in this order, as far as the order matters to it. */
+/**
+ * The actions that a node must perform after a step. If their order matters, they must be performed in the order given.
+ */
 export type Effect =
   | PersistEffect
-  /** Replace log and state by this received snapshot; answer with `persisted` of its sequence. */
+  /**
+   * Replace the log and the state with this received snapshot. Answer with a `persisted` input that has this
+   * `sequence`.
+   */
   | {
       readonly type: 'install';
       readonly sequence: number;
@@ -91,45 +96,45 @@ export type Effect =
         /** No answer came: the commands may be in the leader's log or not. */
         | { readonly type: 'unknown' };
     }
-  /** The change of the members begins with the entry at `index`. */
+  /** The membership change begins with the entry at `index`. */
   | { readonly type: 'membership-accepted'; readonly index: LogIndex; readonly membership: Membership }
   | { readonly type: 'membership-refused'; readonly reason: MembershipRefusal; readonly message: string }
   /** The read `id` may be answered from a state that has applied `index`. */
   | { readonly type: 'read-ready'; readonly id: number; readonly index: LogIndex }
-  /** The reads up to `id` that are not answered cannot be. */
+  /** All unanswered reads with an id up to `id` are refused. */
   | { readonly type: 'reads-refused'; readonly id: number; readonly leader: NodeId | null }
-  /** A `transfer` ended, for better or worse. */
+  /** A `transfer` has ended, whether or not it succeeded. */
   | { readonly type: 'transfer-ended' }
   /**
    * This configuration is in effect from now on. `index` is the index of its entry, or of the snapshot that holds it.
    */
   | { readonly type: 'configuration'; readonly index: LogIndex; readonly configuration: Configuration }
-  /** For those who watch: */
+  /** The following effects are only for observers. */
   | { readonly type: 'role'; readonly role: Role; readonly term: Term; readonly leader: NodeId | null }
   | { readonly type: 'voted'; readonly term: Term; readonly candidate: NodeId }
   | { readonly type: 'truncated'; readonly term: Term; readonly from: LogIndex; readonly through: LogIndex }
-  /** Something was received that no honest and up-to-date node sends, and was not acted upon. */
+  /** The node received a message that no correct and up-to-date node sends, and did not act on it. */
   | { readonly type: 'ignored'; readonly from: NodeId; readonly reason: IgnoredReason };
 
 /**
- * Why a change of the members was refused.
+ * Why a membership change was refused.
  *
- * - `not_leader`: only a leader can change them.
- * - `in_progress`: another change is not over, or this leader's term has not committed anything yet.
- * - `invalid`: the change makes no sense as the members are.
- * - `quorum_at_risk`: too many of the new voters are silent for anything to be decided afterwards.
+ * - `not_leader`: only a leader can change the membership.
+ * - `in_progress`: another change has not finished, or this leader has not committed an entry of its term yet.
+ * - `invalid`: the change is not valid for the current members.
+ * - `quorum_at_risk`: too many voters of the new membership are unresponsive to form a quorum.
  */
 export type MembershipRefusal = 'not_leader' | 'in_progress' | 'invalid' | 'quorum_at_risk';
 
 /**
- * Why something received was ignored.
+ * Why a received message was ignored.
  *
- * - `impossible`: it contradicts itself, or its term is one that no elections can have led to.
- * - `unknown_peer`: an answer from a node that is not a member.
+ * - `impossible`: it contradicts itself, or its term is higher than elections could have reached.
+ * - `unknown_peer`: it is an answer from a node that is not a member.
  * - `second_leader`: its sender claims to lead a term that another node leads.
- * - `conflicts_with_commit`: it contradicts what is committed.
- * - `beyond_log`: it speaks of entries that cannot exist.
- * - `repeated`: a request that came before.
+ * - `conflicts_with_commit`: it contradicts committed entries.
+ * - `beyond_log`: it refers to entries that cannot exist.
+ * - `repeated`: it is a request that was already received.
  */
 export type IgnoredReason =
   'impossible' | 'unknown_peer' | 'second_leader' | 'conflicts_with_commit' | 'beyond_log' | 'repeated';

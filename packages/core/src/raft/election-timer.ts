@@ -1,10 +1,11 @@
 /**
- * Draws how long a node waits for a leader: from a patience of some ticks to twice as many less one (Raft §5.2). The draws
- * follow from the seed alone, so a node can be replayed. (A linear congruential generator; only its upper bits are used.)
+ * Chooses at random how long a node waits for a leader: at least `patience` ticks, and less than twice that (Raft
+ * §5.2). The random values depend only on the seed, so a node's behaviour can be replayed. The generator is a linear
+ * congruential generator, of which only the upper bits are used.
  */
 export class ElectionTimer {
   #state: number;
-  /** Ticks since the last reason to wait. */
+  /** The number of ticks since the timer was last reset. */
   elapsed = 0;
 
   constructor(seed: number) {
@@ -12,7 +13,7 @@ export class ElectionTimer {
     this.redraw();
   }
 
-  /** Begins anew with another draw. */
+  /** Restarts the timer with a new random timeout. */
   redraw(): void {
     this.#state = (Math.imul(this.#state, 1_664_525) + 1_013_904_223) >>> 0;
     this.elapsed = 0;
@@ -23,7 +24,7 @@ export class ElectionTimer {
     return this.elapsed >= this.#drawn(patience);
   }
 
-  /** The share of that which has passed, up to 1. */
+  /** The fraction of the random timeout that has passed, up to 1. */
   passed(patience: number): number {
     return Math.min(1, this.elapsed / this.#drawn(patience));
   }

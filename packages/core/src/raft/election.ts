@@ -28,7 +28,8 @@ export function campaign(state: RaftState, isTransfer: boolean): void {
   state.setHardState({ term: term(state.term + 1), votedFor: state.id });
   state.setRole({ role: 'candidate', votes: new Map(), ownVote: state.durability.next }, null);
   state.out.push({ type: 'voted', term: state.term, candidate: state.id });
-  // The request describes this log and this vote, so both must outlive a crash before a voter grants it.
+  // The request describes this node's log and its vote for itself, so both must be durable before a voter grants the
+  // request.
   const request = {
     type: 'vote-request',
     term: state.term,
@@ -48,21 +49,24 @@ export function countOwnVote(state: RaftState): void {
 export function handlePreVoteRequest(state: RaftState, from: NodeId, request: PreVoteRequest): void {
   const canWin = request.term > state.term && !state.hasLiveLeader && state.log.isUpToDate(request.last);
   const granted = state.maySupport(request.last) && canWin;
-  // A refusal carries this node's term. A node with an old term would otherwise ask in vain for ever.
+  // A refusal carries this node's term. Otherwise a requester with an outdated term would never learn the current term,
+  // and would be refused forever.
   state.out.send(from, { type: 'pre-vote-response', term: granted ? request.term : state.term, granted });
   if (state.current.role === 'pre-candidate' && request.term === state.term + 1 && state.peers.includes(from))
     meetRival(state, state.current, from, request.last);
 }
 
 /**
- * Settles which of two pre-candidates goes on. Between distant nodes their requests nearly always cross, and if both
- * campaigned they would split the vote and wait for another election timeout. The newer log wins, and otherwise the lower id.
- * A node yields only once in a row, so a rival that can send but not receive cannot hold it back.
+ * Decides which of two pre-candidates continues. Between distant nodes, their requests nearly always cross. If both
+ * campaigned, they would split the vote and wait for another election timeout. The node with the newer log wins, and
+ * the lower id breaks a tie. A node never yields twice in a row, so a rival that can send but not receive cannot block
+ * it.
  */
 function meetRival(state: RaftState, own: PreCandidacy, rival: NodeId, rivalLast: LogPosition): void {
   const { last } = state.log;
   if (!state.log.isUpToDate(rivalLast)) {
-    // The rival cannot have this node's vote. It may have refused its own while it still counted on the leader.
+    // The rival's log is too old to get this node's vote. The rival may have refused this node's earlier request
+    // because it still expected to hear from the leader, so the request is sent again.
     if (own.votes.get(rival) !== true) state.out.send(rival, preVoteRequest(state));
     return;
   }
@@ -77,9 +81,13 @@ export function handlePreVoteResponse(state: RaftState, from: NodeId, response: 
   tallyPreVotes(state, state.current.votes);
 }
 
-/** RequestVote, receiver (Raft figure 2). A node that hears a living leader does not listen (thesis §4.2.3). */
+/**
+ * RequestVote, receiver (Raft figure 2). A node that has recently heard from a leader does not grant votes (thesis
+ * §4.2.3).
+ */
 export function handleVoteRequest(state: RaftState, from: NodeId, request: VoteRequest): void {
-  // A node that hears from a leader must not vote against it, however the node has learnt of this term.
+  // A node that hears from a leader must not vote against that leader, regardless of how the node learnt of the
+  // request's term.
   const mayListen = request.transfer || !state.hasLiveLeader;
   if (request.term > state.term && mayListen) becomeFollower(state, request.term, null);
   const free = state.hardState.votedFor === null || state.hardState.votedFor === from;

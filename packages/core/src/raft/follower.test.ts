@@ -36,7 +36,7 @@ describe('a snapshot that has arrived', () => {
     ['beyond its log', snapshotAt(50, 1)],
     ['that its log holds', snapshotAt(6, 2)],
     ['of an entry that has not committed', snapshotAt(7, 2)],
-  ])('after its receiver was elected changes nothing of the new leader: one %s', (_, meta) => {
+  ])('is ignored by a node that has become leader meanwhile: a snapshot %s', (_, meta) => {
     const cluster = twoTerms();
     cluster.propose('n2', 'e');
     const before = picture(cluster, 'n2');
@@ -58,7 +58,7 @@ describe('a snapshot that contradicts what is committed', () => {
     ['another term where an entry is committed', snapshotAt(3, 2)],
     ['an earlier term where the last one is committed', snapshotAt(6, 1)],
     ['a fallen term behind what is committed', snapshotAt(9, 1)],
-  ])('by %s is refused and told of, whether it is offered or has arrived', (_, meta) => {
+  ])('is refused and reported, both when it is offered and when it has arrived, if it has %s', (_, meta) => {
     const cluster = twoTerms();
     const before = picture(cluster, 'n3');
     expect(offered(cluster, meta)).toEqual([IGNORED, { type: 'snapshot-answer', accepted: false }]);
@@ -66,7 +66,7 @@ describe('a snapshot that contradicts what is committed', () => {
     expect(picture(cluster, 'n3')).toEqual(before);
   });
 
-  it('is known by its term even where the log no longer goes back that far', () => {
+  it('is recognized by its term, even if the log has been compacted beyond its index', () => {
     const cluster = twoTerms(0);
     cluster.propose('n2', 'e');
     cluster.stabilize();
@@ -80,7 +80,7 @@ describe('a snapshot that contradicts what is committed', () => {
     });
     const meta = snapshotAt(3, 3);
     expect(cluster.step('n3', { type: 'snapshot-received', from: nodeId('n2'), meta })).toEqual([IGNORED]);
-    // What agrees with it, or might, is acknowledged with what is committed anyway.
+    // A snapshot that agrees with the committed entries, or might agree, is acknowledged with the current commit index.
     for (const ofTerm of [1, 2])
       expect(offered(cluster, snapshotAt(3, ofTerm))).toMatchObject([
         { type: 'snapshot-answer', accepted: false },
@@ -88,7 +88,7 @@ describe('a snapshot that contradicts what is committed', () => {
       ]);
   });
 
-  it('is not what any honest snapshot is taken for', () => {
+  it('is never confused with a correct snapshot', () => {
     const cluster = twoTerms();
     for (let index = 1; index <= 6; index++)
       expect(offered(cluster, snapshotAt(index, index <= 3 ? 1 : 2))).not.toContainEqual(IGNORED);
@@ -96,7 +96,7 @@ describe('a snapshot that contradicts what is committed', () => {
   });
 });
 
-describe('entries of a later term where the compacted log is committed', () => {
+describe('entries that claim a later term at a committed and compacted position', () => {
   it('are not acknowledged', () => {
     const cluster = twoTerms(0);
     cluster.node('n3').snapshot();
@@ -108,7 +108,7 @@ describe('entries of a later term where the compacted log is committed', () => {
 });
 
 describe('a forged term', () => {
-  it('beyond all that elections can have led to moves nobody', () => {
+  it('that is higher than elections could have reached affects no node', () => {
     const cluster = ledByN1();
     for (const forged of [OPEN_TERMS + 1, 2 ** 48, Number.MAX_SAFE_INTEGER])
       for (const name of ['n1', 'n2']) {
@@ -125,7 +125,7 @@ describe('a forged term', () => {
       }
   });
 
-  it('as great as is believed leaves room for elections', () => {
+  it('at the highest accepted value still allows further elections', () => {
     const cluster = ledByN1();
     for (const { id } of cluster.nodes)
       hearRaw(cluster, id, id === 'n3' ? 'n2' : 'n3', {

@@ -24,7 +24,8 @@ export function handleAppend(state: RaftState, from: NodeId, request: AppendRequ
     return;
   }
   if (previous.index < state.commit) {
-    // Old or duplicated: everything up to the commit index agrees with every leader's log to come.
+    // The request is old or duplicated. All entries up to the commit index agree with the log of every future leader,
+    // so they can be acknowledged.
     state.out.promise(from, { type: 'append-accepted', ...reply, match: state.commit });
     return;
   }
@@ -41,7 +42,10 @@ export function handleAppend(state: RaftState, from: NodeId, request: AppendRequ
   state.out.promise(from, { type: 'append-accepted', ...reply, match: verified });
 }
 
-/** Whether a leader has another entry where one is committed: no leader can, unless a promise was broken somewhere. */
+/**
+ * Whether the request has a different entry at a committed index. No leader can have such an entry unless some node has
+ * lost data that it had promised to keep.
+ */
 function contradictsCommit(state: RaftState, { previous, entries }: AppendRequest): boolean {
   const { knownCommit } = state;
   if (previous.index > knownCommit) return false;
@@ -50,7 +54,10 @@ function contradictsCommit(state: RaftState, { previous, entries }: AppendReques
   return differs(previous) || entries.some(differs);
 }
 
-/** Adds what is missing. Entries that are already there stay, even if the request ends before the log does (Raft §5.3). */
+/**
+ * Appends the entries that the log lacks. Existing entries are kept, even if the request ends before the log does (Raft
+ * §5.3).
+ */
 function store(state: RaftState, entries: readonly Entry[]): void {
   const first = entries.findIndex((entry) => !state.log.contains(entry));
   if (first === -1) return;
@@ -83,7 +90,8 @@ export function handleSnapshotOffer(state: RaftState, from: NodeId, meta: Snapsh
 
 /** InstallSnapshot, receiver, once all of it has arrived (Raft figure 13). */
 export function handleSnapshotReceived(state: RaftState, from: NodeId, meta: SnapshotMeta): void {
-  // Elected since the snapshot was accepted: a leader never replaces its log (Raft §5.3), and holds all that is committed.
+  // The node was elected after it accepted the snapshot. A leader never replaces its log (Raft §5.3), and already holds
+  // all committed entries.
   if (state.current.role === 'leader') return;
   if (isOfAnotherHistory(state, meta)) {
     state.ignore(from, 'conflicts_with_commit');
@@ -99,7 +107,10 @@ export function handleSnapshotReceived(state: RaftState, from: NodeId, meta: Sna
   state.out.promise(from, { type: 'append-accepted', term: state.term, match: meta.index, round: 0 });
 }
 
-/** Whether a log with an entry at this position contradicts what is committed here; terms never fall along a log. */
+/**
+ * Whether a log with an entry at this position contradicts the entries that are committed on this node. The check
+ * relies on terms never decreasing along a log.
+ */
 function isOfAnotherHistory({ log, knownCommit }: RaftState, { index, term }: LogPosition): boolean {
   if (index > knownCommit) return term < (log.termAt(knownCommit) as Term);
   const own = log.termAt(index);

@@ -5,8 +5,8 @@ import type { RaftState } from './state.ts';
 import type { NodeId } from './types.ts';
 
 /**
- * Passes commands on to the leader, once: they are never passed on again, by any node. They will be answered when this node
- * has applied them, so none are passed on while too much waits for that.
+ * Forwards commands to the leader, exactly once: no node ever forwards them again. The commands are answered only when
+ * this node has applied them, so nothing is forwarded while this node's backlog of entries to apply is too large.
  */
 export function forwardProposal(state: RaftState, commands: readonly Uint8Array[]): void {
   const { leader, config, term } = state;
@@ -23,7 +23,7 @@ export function forwardProposal(state: RaftState, commands: readonly Uint8Array[
   state.out.push({ type: 'forwarded', id: name.id });
 }
 
-/** Asks the leader for a read of this node's own state. */
+/** Asks the leader for the index that this node must have applied before it serves a read. */
 export function forwardRead(state: RaftState, id: number): void {
   const { leader, term } = state;
   if (leader === null || leader === state.id) {
@@ -33,7 +33,10 @@ export function forwardRead(state: RaftState, id: number): void {
   state.out.send(leader, { type: 'read-request', term, ...state.requests.addRead(id) });
 }
 
-/** Takes commands that a follower passes on, unless they, or later ones of that follower, came before. */
+/**
+ * Appends commands that a follower has forwarded. Ignores the request if it, or a later request from the same follower,
+ * was already received.
+ */
 export function handleProposeRequest(
   state: RaftState,
   leadership: Leadership,

@@ -30,7 +30,10 @@ function receivers(cluster: ScriptedCluster): string[] {
   return cluster.network.filter(({ message }) => message.type === 'heartbeat-request').map(({ to }) => to);
 }
 
-/** The heartbeats of the next ticks, such as `5:n2`; `after` runs after each tick. */
+/**
+ * Runs `ticks` ticks and returns the heartbeats that were sent, as tick and receiver, such as `5:n2`. `after` runs
+ * after each tick.
+ */
 function heartbeats(cluster: ScriptedCluster, ticks: number, after = () => cluster.stabilize()): string[] {
   return Array.from({ length: ticks }).flatMap((_, tick) => {
     cluster.tick('n1');
@@ -47,7 +50,7 @@ function write(cluster: ScriptedCluster, ...cut: readonly string[]): void {
 
 let reads = 0;
 
-/** Starts a read, and returns whether it has been confirmed. */
+/** Starts a read, and returns a function that tells whether the read has been confirmed. */
 function read(cluster: ScriptedCluster, name: string): () => boolean {
   const id = ++reads;
   cluster.step(name, { type: 'read', id });
@@ -55,7 +58,7 @@ function read(cluster: ScriptedCluster, name: string): () => boolean {
 }
 
 describe('heartbeats', () => {
-  it('are replaced by steady appends, and announce the last commit an interval after the last append', () => {
+  it('are skipped during steady appends, and announce the last commit one interval after the last append', () => {
     const cluster = ledByN1();
     expect(heartbeats(cluster, 42, () => write(cluster))).toEqual([]);
     expect(heartbeats(cluster, 5)).toEqual(['5:n2', '5:n3']);
@@ -69,12 +72,12 @@ describe('heartbeats', () => {
     expect(heartbeats(cluster, 1)).toEqual(['1:n2', '1:n3']);
   });
 
-  it('go on to a follower that acknowledges no append', () => {
+  it('continue to be sent to a follower that acknowledges no append', () => {
     const cluster = ledByN1();
     expect(heartbeats(cluster, 10, () => write(cluster, 'n3'))).toEqual(['5:n3', '10:n3']);
   });
 
-  it('keep a leader in office whose followers’ disks hang, with the shortest election timeout', () => {
+  it('keep the leader in office while its followers’ disks hang, even with the shortest election timeout', () => {
     const cluster = ledByN1(3, { electionTicks: 6 });
     heartbeats(cluster, 3, () => write(cluster));
     heartbeats(cluster, 30, () => {
@@ -84,12 +87,12 @@ describe('heartbeats', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', commit: 4 });
   });
 
-  it('renew a lease at each interval, also under steady appends', () => {
+  it('renew a lease at each interval, even during steady appends', () => {
     const cluster = ledByN1(3, { leaseMs: 400 });
     expect(heartbeats(cluster, 10, () => write(cluster))).toEqual(['5:n2', '5:n3', '10:n2', '10:n3']);
   });
 
-  it('return to one tick for all followers after a read has shifted one', () => {
+  it('are sent to all followers on the same tick again after a read has shifted one follower’s heartbeat', () => {
     const cluster = ledByN1();
     heartbeats(cluster, 3, () => {
       read(cluster, 'n1');
@@ -107,7 +110,7 @@ describe('a read on the leader', () => {
     return cluster;
   }
 
-  it('asks only the majority that confirmed the last one', () => {
+  it('asks only the majority that confirmed the previous read', () => {
     const cluster = confirmedBy(5, 'n3', 'n5');
     const isConfirmed = read(cluster, 'n1');
     expect(receivers(cluster)).toEqual(['n3', 'n5']);
@@ -115,7 +118,7 @@ describe('a read on the leader', () => {
     expect(isConfirmed()).toBe(true);
   });
 
-  it('waits one tick for a silent follower, and the next read avoids it', () => {
+  it('waits one tick for a silent follower, and the next read avoids that follower', () => {
     const cluster = confirmedBy(3, 'n2');
     cluster.tick('n1');
     const isConfirmed = read(cluster, 'n1');
@@ -127,21 +130,21 @@ describe('a read on the leader', () => {
     expect(receivers(cluster)).toEqual(['n3']);
   });
 
-  it('brings a commit to every follower that lacks it', () => {
+  it('also sends the commit index to every follower that does not know it yet', () => {
     const cluster = confirmedBy(3, 'n2');
     write(cluster);
     read(cluster, 'n1');
     expect(receivers(cluster)).toEqual(['n2', 'n3']);
   });
 
-  it('asks all followers if another read waits', () => {
+  it('asks all followers if another read is already waiting', () => {
     const cluster = confirmedBy(3, 'n2');
     const both = [read(cluster, 'n1'), read(cluster, 'n1')];
     stabilizeWithout(cluster, 'n2');
     expect(both.map((isConfirmed) => isConfirmed())).toEqual([true, true]);
   });
 
-  it('asks all followers if the last majority is none any more', () => {
+  it('asks all followers if the nodes that confirmed the previous read are no longer a majority', () => {
     const cluster = confirmedBy(3, 'n2');
     change(cluster, 'n1', '~n2');
     cluster.stabilize();
@@ -151,7 +154,7 @@ describe('a read on the leader', () => {
 });
 
 describe('a follower’s request for a read', () => {
-  it('confirms the leader of three voters by itself', () => {
+  it('is enough to confirm the leader in a cluster of three voters', () => {
     const cluster = ledByN1();
     read(cluster, 'n2');
     cluster.deliver();
@@ -161,7 +164,7 @@ describe('a follower’s request for a read', () => {
   it.each([
     ['one of five voters', 5, []],
     ['a learner', 3, ['~n2']],
-  ])('is not enough from %s', (_, size, changes) => {
+  ])('is not enough to confirm the leader if it comes from %s', (_, size, changes) => {
     const cluster = ledByN1(size);
     if (changes.length > 0) change(cluster, 'n1', ...changes);
     cluster.stabilize();
@@ -187,7 +190,7 @@ describe('a follower’s request for a read', () => {
   });
 
   it.each([3, 5])(
-    'brings it the commit index without a tick, as soon as it holds the entry, among %i',
+    'gets the follower the commit index as soon as the follower holds the entry, without waiting for a tick, among %i nodes',
     (size) => {
       const cluster = ledByN1(size);
       read(cluster, 'n1');

@@ -5,7 +5,8 @@ import { logIndex, type LogIndex, type NodeId } from './types.ts';
 
 /** The commit index for a follower, which never exceeds the entries that the follower is known to hold. */
 function commitFor(state: RaftState, progress: Progress): LogIndex {
-  // Once the entry at `match` is compacted, the leader cannot check that the peer still has it, and not an old copy of its disk.
+  // Once the entry at `match` is compacted, the leader cannot check that the peer still has that entry and is not
+  // running on an old copy of its disk. So no commit index is sent.
   return logIndex(progress.match < state.log.base.index ? 0 : Math.min(progress.match, state.commit));
 }
 
@@ -29,7 +30,10 @@ export function broadcastHeartbeat(state: RaftState, leadership: Leadership): vo
   for (const [peer, progress] of leadership.progress) sendHeartbeat(state, leadership, peer, progress);
 }
 
-/** A follower whose clients wait for a commit hears of it as soon as it holds the entry, not with the next heartbeat. */
+/**
+ * If a follower's clients are waiting for a commit, tells the follower as soon as it holds the entry, instead of
+ * waiting for the next heartbeat.
+ */
 export function sendAwaitedCommit(
   state: RaftState,
   leadership: Leadership,
@@ -40,7 +44,10 @@ export function sendAwaitedCommit(
     sendHeartbeat(state, leadership, peer, progress);
 }
 
-/** Ticks until a follower has had no heartbeat, nor an append in its place, for a whole interval. */
+/**
+ * The number of ticks until some follower has gone a whole interval without a heartbeat, or an append that serves as a
+ * heartbeat.
+ */
 export function ticksUntilHeartbeat({ config }: RaftState, leadership: Leadership): number {
   // Leases are renewed, and a retained log is compacted, at each interval.
   const isPeriodic = leadership.lease !== null || leadership.retainsLog || leadership.progress.size === 0;
@@ -52,7 +59,10 @@ export function ticksUntilHeartbeat({ config }: RaftState, leadership: Leadershi
   return Math.max(0, oldest + config.heartbeatTicks - leadership.ticks);
 }
 
-/** Followers that got nothing since the last call get theirs early, so that an idle leader wakes once for all. */
+/**
+ * Sends the heartbeats that are due. Followers that have received nothing since the last call get their heartbeats
+ * early, so that an idle leader wakes only once for all followers.
+ */
 export function sendDueHeartbeats(state: RaftState, leadership: Leadership): void {
   if (leadership.lease !== null) return broadcastHeartbeat(state, leadership);
   const dueThrough = Math.max(leadership.intervalStart, leadership.ticks - state.config.heartbeatTicks);
@@ -62,14 +72,20 @@ export function sendDueHeartbeats(state: RaftState, leadership: Leadership): voi
       sendHeartbeat(state, leadership, peer, progress);
 }
 
-/** Sends the newest read round to the majority that answered first the last time, and to followers that lack a commit. */
+/**
+ * Sends the newest read round to the majority that answered the previous round first, and to followers that do not know
+ * the latest commit index.
+ */
 export function sendRoundToQuickest(state: RaftState, leadership: Leadership): void {
   for (const [peer, progress] of leadership.progress)
     if (leadership.quickest.includes(peer) || commitFor(state, progress) > progress.sentCommit)
       sendHeartbeat(state, leadership, peer, progress);
 }
 
-/** Whether a read still waits for a round that went only to others, one of which may be silent. */
+/**
+ * Whether a read is still waiting for a round that this follower was not sent. One of the followers that did get the
+ * round may be silent.
+ */
 function lacksRound({ reads }: Leadership, { sentRound }: Progress): boolean {
   return reads.hasPending && sentRound < reads.round;
 }

@@ -4,8 +4,9 @@ import type { Leadership } from './leadership.ts';
 import type { RaftState } from './state.ts';
 
 /**
- * How many of the next ticks only count, so that they may be taken late, as long as it is before any other input. None where
- * leases are used: their bound is derived from single ticks.
+ * How many of the next ticks are idle, which means that they only advance counters. Idle ticks may be run late, as long
+ * as they run before any other input. With leases there are no idle ticks, because the lease duration assumes that
+ * ticks run one at a time.
  */
 export function idleTicks(state: RaftState): number {
   if (state.config.leaseMs !== null) return 0;
@@ -26,7 +27,10 @@ function dueForLeader(state: RaftState, leadership: Leadership): number {
   return due;
 }
 
-/** Ticks until the leader has missed a heartbeat. The last ones before an election timeout come singly, with messages read between. */
+/**
+ * The number of ticks until the leader has missed a heartbeat. The last ticks before an election timeout run one at a
+ * time, so that messages are read between them.
+ */
 function dueForFollower({ config, leader, requests, timer }: RaftState): number {
   if (leader === null || !requests.isEmpty) return 0;
   return Math.min(2 * config.heartbeatTicks, config.electionTicks - 2) - timer.elapsed;

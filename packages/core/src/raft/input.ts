@@ -5,11 +5,11 @@ import type { Entry, LogIndex, NodeId, SnapshotMeta, Term } from './types.ts';
 /** Everything that can happen to a node. One input is one call of `Raft.step`. */
 export type Input =
   /**
-   * The smallest unit of time has passed. `now` is the time in milliseconds, where leases are used. The tick
+   * The smallest unit of time has passed. `now` is the time in milliseconds, and is needed if leases are used. The tick
    * does not count towards the silence of the peers that are `excused`.
    */
   | { readonly type: 'tick'; readonly now?: number; readonly excused?: readonly NodeId[] }
-  /** `overloaded` says that the backlog of entries to apply is too large for a leader to take commands of followers. */
+  /** `overloaded` means that the backlog of entries to apply is too large for a leader to accept forwarded commands. */
   | {
       readonly type: 'receive';
       readonly from: NodeId;
@@ -21,11 +21,17 @@ export type Input =
    * `overloaded`.
    */
   | { readonly type: 'propose'; readonly commands: readonly Uint8Array[]; readonly overloaded?: boolean }
-  /** A client wants to read; `id` is greater than every id before. `now` is the time in milliseconds, where leases are used. */
+  /**
+   * A client wants to read. `id` is greater than every earlier id. `now` is the time in milliseconds, and is needed if
+   * leases are used.
+   */
   | { readonly type: 'read'; readonly id: number; readonly now?: number }
   /** Everything up to and including the `persist` effect with this `sequence` is durable. */
   | { readonly type: 'persisted'; readonly sequence: number }
-  /** A `load-entries` for the same peer, from the same index, ended. `entries` is null where they are no longer stored. */
+  /**
+   * The result of the `load-entries` effect with the same `to` and `from`. `entries` is null if they are no longer
+   * stored.
+   */
   | {
       readonly type: 'entries-loaded';
       readonly to: NodeId;
@@ -34,7 +40,10 @@ export type Input =
     }
   /** This node made a durable snapshot of its own state. */
   | { readonly type: 'snapshot-taken'; readonly meta: SnapshotMeta }
-  /** The entries up to the newest snapshot should go despite `keepEntries`, once the followers that answer have them. */
+  /**
+   * Remove the entries that the newest snapshot covers, regardless of `keepEntries`, once all responsive followers have
+   * them.
+   */
   | { readonly type: 'trim-log' }
   /** A peer wants to send a snapshot; answered by a `snapshot-answer`. */
   | {
@@ -45,27 +54,29 @@ export type Input =
     }
   /** An accepted snapshot has arrived and is durable. */
   | { readonly type: 'snapshot-received'; readonly from: NodeId; readonly meta: SnapshotMeta }
-  /** A `send-snapshot` ended. `meta` is what was sent; null where there was nothing to send. */
+  /**
+   * A `send-snapshot` has ended. `meta` describes the snapshot that was sent, and is null if there was nothing to send.
+   */
   | {
       readonly type: 'snapshot-sent';
       readonly to: NodeId;
       readonly meta: SnapshotMeta | null;
       readonly ok: boolean;
     }
-  /** Messages to this peer were probably lost, or the way to it broke. */
+  /** Messages to this peer were probably lost, or the connection to it broke. */
   | { readonly type: 'unreachable'; readonly peer: NodeId }
   /** Change the members; answered by `membership-accepted` or `membership-refused`. */
   | { readonly type: 'change-membership'; readonly changes: readonly MembershipChange[] }
   /** Hand leadership over. */
   | { readonly type: 'transfer'; readonly to: NodeId }
-  /** Stop leading: make the best follower campaign and do not wait for it. */
+  /** Stop leading, and ask the most up-to-date follower to campaign, without waiting for the result. */
   | { readonly type: 'step-down' }
-  /** Campaign now, without asking first whether it could succeed. */
+  /** Campaign now, without a pre-vote. */
   | { readonly type: 'campaign' }
   /**
-   * The leader is known to be gone, so candidates are heard without waiting for the election timeout. Ignored with
-   * leases, which depend on that wait.
+   * The leader is known to be gone, so vote requests are considered without waiting for the election timeout. Ignored
+   * with leases, which depend on that wait.
    */
   | { readonly type: 'forget-leader' }
-  /** The node has started, and is to apply what it knew to be committed before. */
+  /** The node has started, and should apply the entries that it knew to be committed before the restart. */
   | { readonly type: 'replay' };

@@ -1,4 +1,4 @@
-/** The protocol's own state contradicts itself; going on could lose data, so the node must stop. */
+/** The protocol's state is inconsistent. Continuing could lose data, so the node must stop. */
 export class InvariantError extends Error {
   override readonly name = 'InvariantError';
 }

@@ -26,7 +26,9 @@ const MAX_UNWRITTEN_BYTES = 8 * 1_048_576;
 
 const NOTHING = new Uint8Array(0);
 
-/** Leads the current term: opens it with an entry of its own and tells all peers (Raft §5.2, §8). */
+/**
+ * Becomes the leader of the current term, appends a no-op entry of that term, and notifies all peers (Raft §5.2, §8).
+ */
 export function becomeLeader(state: RaftState): void {
   invariant(state.current.role === 'candidate', `a ${state.current.role} cannot become leader`);
   const { leaseMs } = state.config;
@@ -43,14 +45,17 @@ export function becomeLeader(state: RaftState): void {
   syncMembers(state, leadership);
 }
 
-/** Takes a client's commands into the log, or refuses all of them. */
+/** Appends a client's commands to the log, or refuses all of them. */
 export function propose(state: RaftState, leadership: Leadership, commands: readonly Uint8Array[]): void {
   const first = takeCommands(state, leadership, commands);
   if (first === null) state.out.push({ type: 'refused', reason: 'busy', leader: state.id });
   else state.out.push({ type: 'proposed', first, term: state.term });
 }
 
-/** Appends commands and returns the first one's index; null if too much waits, or a leadership transfer is in progress. */
+/**
+ * Appends commands and returns the index of the first command. Returns null if the backlog is too large, or if a
+ * leadership transfer is in progress.
+ */
 export function takeCommands(
   state: RaftState,
   leadership: Leadership,
@@ -65,7 +70,10 @@ export function takeCommands(
   return append(state, leadership, 'command', commands);
 }
 
-/** The followers can commit entries without the leader's disk, and these stay in the leader's memory until it has them. */
+/**
+ * Whether the leader's disk has fallen too far behind. The followers can commit entries without the leader's disk, and
+ * those entries stay in the leader's memory until its disk has stored them.
+ */
 function isDiskBehind(
   { log, durability, commit, config }: RaftState,
   { uncommittedBytes }: Leadership,
@@ -116,7 +124,7 @@ export function handleAppendRejected(
       ? response.previous !== progress.next - 1
       : response.previous <= progress.match;
   if (stale || progress.state === 'snapshot') return;
-  // Neither log can agree with the other beyond this point (Raft §5.3, last paragraph).
+  // The two logs cannot agree beyond this point (Raft §5.3, last paragraph).
   const { hint } = response;
   const compacted = hint.index < state.log.base.index;
   const agree = compacted ? hint.index : state.log.lastIndexOfTermAtMost(hint.index, hint.term).index;
@@ -152,8 +160,8 @@ function noteAnswer(state: RaftState, leadership: Leadership, progress: Progress
 }
 
 /**
- * Commits what a majority has made durable, if it ends in an entry of the current term; entries of earlier terms commit
- * only along with one of those (Raft §5.4.2, figure 8).
+ * Commits the entries that a majority has made durable, provided that the last of them is of the current term. Entries
+ * of earlier terms commit only together with an entry of the current term (Raft §5.4.2, figure 8).
  */
 export function advanceCommit(state: RaftState, leadership: Leadership): void {
   const reached = reachedByQuorum(state.configuration, (voter) =>
@@ -167,7 +175,10 @@ export function advanceCommit(state: RaftState, leadership: Leadership): void {
   if (hasLeft(state)) leave(state, leadership);
 }
 
-/** Whether the removal of this leader from the voters is over: it led to this point without counting itself (thesis §4.2.2). */
+/**
+ * Whether the removal of this leader from the voters has committed. Until then, it continues to lead without counting
+ * itself in the quorum (thesis §4.2.2).
+ */
 function hasLeft({ configuration: current, configurationIndex, commit, id }: RaftState): boolean {
   return configurationIndex <= commit && !isVoter(current, id);
 }
@@ -178,7 +189,7 @@ function leave(state: RaftState, leadership: Leadership): void {
   becomeFollower(state, state.term, null);
 }
 
-/** Stops leading at once, with a successor asked to campaign. */
+/** Stops leading at once, and asks a successor to campaign. */
 export function stepDown(state: RaftState, leadership: Leadership): void {
   handOver(state, leadership);
   becomeFollower(state, state.term, null);

@@ -18,7 +18,10 @@ export class Leadership {
   readonly lease: Lease | null;
   /** The progress of the learners that are to become voters. */
   readonly catchUps = new Map<NodeId, CatchUp>();
-  /** The newest request that was passed on by each node in each of its incarnations: no other may be taken again. */
+  /**
+   * The id of the newest forwarded request from each incarnation of each node. Requests with this id or a lower id are
+   * not accepted any more.
+   */
   readonly forwarded = new Map<string, number>();
   /** Bytes of the commands in the log that have not committed, those of earlier terms included. */
   uncommittedBytes = 0;
@@ -29,9 +32,12 @@ export class Leadership {
   /** The voters whose answers confirmed the last read. */
   quickest: readonly NodeId[] = [];
   transfer: Transfer | null = null;
-  /** Whether entries are kept only for a follower that was sent a snapshot or delays a trim. They are compacted as it advances. */
+  /**
+   * Whether some entries are kept only because a follower was sent a snapshot, or because a follower is delaying a
+   * trim. These entries are compacted as the follower advances.
+   */
   retainsLog = false;
-  /** Up to this index, `keepEntries` does not hold entries back. */
+  /** Entries up to this index are compacted regardless of `keepEntries`. */
   trimThrough = 0;
 
   constructor(lease: Lease | null) {

@@ -28,7 +28,7 @@ export class Lease {
     if (newest !== undefined) this.#confirmedMs = newest.beganMs;
   }
 
-  /** Ends the lease for good. */
+  /** Ends the lease permanently. */
   fence(): void {
     this.#fenced = true;
   }

@@ -15,16 +15,20 @@ const TICK_MS = 1;
 const ELECTION_TICKS = 4;
 const MAX_DRIFT = 0.2;
 
-/** What comes in the way of a leader: it stands still, it hears no peer, no peer hears it either, or it hands over and is deaf. */
+/**
+ * The faults that a leader can suffer. `pause`: it is frozen. `deafness`: it receives nothing. `isolation`: it can
+ * neither receive nor send. `transfer`: it hands over leadership and receives nothing. `restart`: it receives nothing,
+ * and a random node restarts.
+ */
 const TROUBLES = ['pause', 'deafness', 'isolation', 'transfer', 'restart'] as const;
 type Trouble = (typeof TROUBLES)[number];
 
-/** A cluster with leases whose leader is in one trouble after the other, while it is read all the time. */
+/** A cluster with leases whose leader suffers one fault after another, while clients read from it continuously. */
 class LeaseRun {
   readonly #random: SeededRandom;
   readonly #cluster: ScriptedCluster;
   readonly #clocks: DriftingClocks;
-  /** For each read, what had ever been committed, anywhere, when it was asked for. */
+  /** For each read, the highest index that had been committed on any node when the read began. */
   readonly #floors = new Map<number, number>();
   #trouble: Trouble | null = null;
   #victim: NodeId | null = null;
@@ -74,7 +78,8 @@ class LeaseRun {
     if (this.#trouble === 'transfer')
       this.#cluster.step(leader.id, { type: 'transfer', to: this.#random.pick(this.#cluster.nodes).id });
     if (this.#trouble === 'restart') {
-      // A node that restarts forgets what it promised to the leader; it must not be elected by that.
+      // A node that restarts forgets its promise to the leader not to vote. That must not allow an election during the
+      // lease.
       const { id } = this.#random.pick(this.#cluster.nodes);
       this.#cluster.crash(id);
       this.#cluster.restart(id);
@@ -88,7 +93,7 @@ class LeaseRun {
     if (this.#random.chance(0.002)) this.#cluster.step(id, { type: 'campaign' });
   }
 
-  /** Half of what is on its way arrives, in any order, as far as there is a way. */
+  /** Delivers half of the messages in flight, in random order, and drops the messages on links that are cut. */
   #deliver(): void {
     const { network } = this.#cluster;
     const lost = network.filter(({ from, to }) => this.#isCut(from, to));
@@ -137,8 +142,8 @@ class LeaseRun {
   }
 }
 
-describe('leases, by clocks that drift as far as they may', () => {
-  it(`never answer a read with less than was committed before it, in ${SEEDS} random runs`, () => {
+describe('leases under the maximum allowed clock drift', () => {
+  it(`never let a read miss an entry that was committed before the read began, in ${SEEDS} random runs`, () => {
     const totals = { leaseReads: 0, otherReads: 0, staleLeaders: 0, successors: 0 };
     for (let seed = 1; seed <= SEEDS; seed++) {
       const run = new LeaseRun(seed);

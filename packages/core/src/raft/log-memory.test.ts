@@ -24,16 +24,16 @@ const omitted = (
   terms: terms.map(([first, ofTerm]) => ({ first: logIndex(first), term: term(ofTerm) })),
 });
 
-describe('a log of which memory holds only the tail', () => {
+describe('a log that keeps only its tail in memory', () => {
   const log = (): RaftLog => new RaftLog(at(2, 1), [entry(7, 4)], omitted(6, [3, 1], [4, 2], [6, 4]));
 
-  it('knows the terms of all of it', () => {
+  it('knows the terms of all its entries', () => {
     const terms = [1, 2, 3, 4, 5, 6, 7, 8].map((index) => log().termAt(index));
     expect(terms).toEqual([undefined, 1, 1, 2, 2, 4, 4, undefined]);
     expect(new RaftLog(at(2, 1), [], omitted(6, [3, 1], [4, 2], [6, 4])).last).toEqual(at(6, 4));
   });
 
-  it('finds where terms are low enough', () => {
+  it('finds the last entry whose term is at most a given term', () => {
     expect(log().lastIndexOfTermAtMost(9, term(3))).toEqual(at(5, 2));
     expect(log().lastIndexOfTermAtMost(4, term(3))).toEqual(at(4, 2));
     expect(log().lastIndexOfTermAtMost(9, term(1))).toEqual(at(3, 1));
@@ -41,20 +41,20 @@ describe('a log of which memory holds only the tail', () => {
     expect(log().lastIndexOfTermAtMost(2, term(9))).toEqual(at(2, 1));
   });
 
-  it('gives and removes only what memory holds', () => {
+  it('can slice and truncate only the entries in memory', () => {
     expect(log().slice(7, 7, 1)).toEqual([entry(7, 4)]);
     expect(() => log().slice(6, 7, 1)).toThrow(InvariantError);
     expect(() => log().truncateFrom(logIndex(6))).toThrow(InvariantError);
   });
 
-  it('refuses terms that do not reach from its base to the first entry', () => {
+  it('refuses term runs that do not cover the range from its base to the first entry in memory', () => {
     expect(() => new RaftLog(at(2, 1), [], omitted(6, [4, 1]))).toThrow(InvariantError);
     expect(() => new RaftLog(at(2, 1), [], omitted(6, [3, 1], [7, 2]))).toThrow(InvariantError);
     expect(() => new RaftLog(at(2, 1), [], omitted(6))).toThrow(InvariantError);
     expect(() => new RaftLog(at(2, 1), [entry(6, 4)], omitted(6, [3, 1]))).toThrow(InvariantError);
   });
 
-  it('gives up the oldest beyond its budget, and none after what it is told', () => {
+  it('evicts its oldest entries when it exceeds its budget, but no entry after the given index', () => {
     const some = new RaftLog(
       at(0, 0),
       [1, 2, 3, 4, 5, 6, 7, 8].map((index) => entry(index, index)),
@@ -70,12 +70,12 @@ describe('a log of which memory holds only the tail', () => {
     expect([some.isInMemory(5), some.isInMemory(6), some.bytes / each]).toEqual([false, true, 3]);
   });
 
-  it('is otherwise what it would be with everything in memory', () => {
+  it('otherwise behaves like a log that is entirely in memory', () => {
     for (let seed = 1; seed <= share(300); seed++) compareWithWhole(seed);
   });
 });
 
-/** Does the same, by chance, to a log that gives entries up and to one that does not. */
+/** Applies the same random operations to a log that evicts entries and to a log that does not, and compares them. */
 function compareWithWhole(seed: number): void {
   const random = new SeededRandom(seed);
   const [tail, whole] = [new RaftLog(at(0, 0), []), new RaftLog(at(0, 0), [])];
@@ -133,7 +133,7 @@ describe('entries that are committed and durable', () => {
     return ['n1', 'n2'].map((name) => Math.floor(cluster.node(name).view.logMemoryBytes / MIB));
   }
 
-  it('leave memory, but for a few, once everybody has them', () => {
+  it('are evicted from memory, except for a few, once every node has them', () => {
     for (const mib of fill(ledByN1())) expect([2, 3]).toContain(mib);
   });
 
@@ -147,7 +147,7 @@ describe('entries that are committed and durable', () => {
   });
 });
 
-describe('a leader whose memory holds only the tail', () => {
+describe('a leader that keeps only the tail of its log in memory', () => {
   const limits = { maxLogMemoryBytes: 0, maxAppendBytes: 2 };
 
   function late(texts = 'abcdef', more = {}): ReturnType<typeof ledByN1> {
@@ -165,7 +165,7 @@ describe('a leader whose memory holds only the tail', () => {
     ['sixteen appends', 1_000, 32],
     ['what may be in flight', 6, 6],
   ])(
-    'brings a follower that was away up to date from its store, by %s at a time',
+    'catches up a follower that was away by reading from its store, %s at a time',
     (_, maxInflightBytes, most) => {
       const texts = 'abcdefghijklmnopqrstuvwxyz'.repeat(2);
       const cluster = late(texts, { maxInflightBytes });
@@ -193,7 +193,7 @@ describe('a leader whose memory holds only the tail', () => {
     },
   );
 
-  it('keeps what is not committed, or not durable here', () => {
+  it('keeps entries in memory until they are committed and durable on its own disk', () => {
     const cluster = ledByN1({ limits });
     const before = cluster.node('n1').view.logMemoryBytes;
     cluster.propose('n1', 'a');
@@ -202,12 +202,12 @@ describe('a leader whose memory holds only the tail', () => {
     expect(cluster.node('n1').view.logMemoryBytes).toBe(0);
   });
 
-  it('asks once, and for more when that was sent', () => {
+  it('asks its store only once, and asks for more entries after the loaded entries were sent', () => {
     const cluster = late();
     const n1 = cluster.node('n1');
     const asked: string[] = [];
     const perform = n1.step.bind(n1);
-    // The store takes its time: nothing is answered but by hand.
+    // Simulates a slow store: the test delivers each answer manually.
     n1.step = (input) => (input.type === 'entries-loaded' ? [] : note(perform(input)));
     function note(effects: ReturnType<typeof perform>): ReturnType<typeof perform> {
       for (const effect of effects)
@@ -228,7 +228,7 @@ describe('a leader whose memory holds only the tail', () => {
     expect(perform({ ...answer, to: cluster.node('n1').id, entries })).toEqual([]);
   });
 
-  it('tries again after the follower was heard from where the store no longer had them', () => {
+  it("retries after the follower's next answer if the store no longer had the entries", () => {
     const cluster = late();
     const n1 = cluster.node('n1');
     const perform = n1.step.bind(n1);
@@ -240,7 +240,7 @@ describe('a leader whose memory holds only the tail', () => {
     expect(textsOf(cluster.node('n3'))).toEqual([...'abcdef']);
   });
 
-  it('does not go on with entries that are not what was asked for', () => {
+  it('throws if the store returns entries other than the requested ones', () => {
     const cluster = late();
     const n1 = cluster.node('n1');
     const perform = n1.step.bind(n1);

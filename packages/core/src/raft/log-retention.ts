@@ -1,13 +1,13 @@
 /**
- * How often a follower may fail to gain on the leader from one snapshot to the next. It cannot gain while its own
- * snapshot is sent and restored, which spans up to three of the leader's.
+ * How many times a follower may fail to reduce its lag between two consecutive snapshots of the leader. It cannot
+ * reduce its lag while it receives and restores a snapshot, and the leader may take up to three snapshots in that time.
  */
 const MAX_SETBACKS = 4;
 
 /**
- * Keeps the leader's log for a follower that was sent a snapshot. Otherwise a busy leader could compact the entries
+ * Retains the leader's log for a follower that was sent a snapshot. Otherwise a busy leader could compact the entries
  * after that snapshot before they are sent, and the follower would need one snapshot after another. The retention ends
- * for a follower that is slower than the log grows, so the log stays bounded.
+ * if the follower cannot keep up with the log's growth, so the log stays bounded.
  */
 export class LogRetention {
   readonly #sent: number;

@@ -17,7 +17,7 @@ const entry = (index: number, ofTerm: number, bytes = 1): Entry => ({
 describe('a quorum', () => {
   it('is more than half', () => expect([1, 2, 3, 4, 5].map(majority)).toEqual([1, 2, 2, 3, 3]));
 
-  it('has reached what enough voters have reached, in any order', () => {
+  it('has reached the highest value that a majority of the voters has reached, whatever their order', () => {
     expect(quorumValue([5])).toBe(5);
     expect(quorumValue([3, 9])).toBe(3);
     expect(quorumValue([9, 3, 5])).toBe(5);
@@ -60,13 +60,13 @@ describe('the log', () => {
     expect(log().isUpToDate(at(9, 3))).toBe(false);
   });
 
-  it('finds where terms are low enough, not before its base', () => {
+  it('finds the last entry whose term is at most a given term, but no position before its base', () => {
     expect(log().lastIndexOfTermAtMost(9, term(3))).toEqual(at(5, 2));
     expect(log().lastIndexOfTermAtMost(4, term(9))).toEqual(at(4, 2));
     expect(log().lastIndexOfTermAtMost(6, term(0))).toEqual(at(2, 1));
   });
 
-  it('slices by bytes, one entry at least', () => {
+  it('limits a slice by bytes, but returns at least one entry', () => {
     const big = new RaftLog(at(0, 0), [entry(1, 1, 10), entry(2, 1, 10), entry(3, 1, 10)]);
     expect(big.slice(1, 3, 20).map(({ index }) => index)).toEqual([1, 2]);
     expect(big.slice(2, 3, 1).map(({ index }) => index)).toEqual([2]);
@@ -74,7 +74,7 @@ describe('the log', () => {
     expect(() => log().slice(2, 3, 1)).toThrow(InvariantError);
   });
 
-  it('appends only what follows, truncates, compacts and resets', () => {
+  it('appends only entries that directly follow its end, and can be truncated, compacted and reset', () => {
     const some = log();
     expect(() => some.append([entry(8, 4)])).toThrow(InvariantError);
     expect(() => some.append([entry(7, 3)])).toThrow(InvariantError);
@@ -104,13 +104,13 @@ describe('durability', () => {
     expect(durability.outstanding).toBe(0);
   });
 
-  it('falls when what was durable is truncated', () => {
+  it('decreases when durable entries are truncated', () => {
     const durability = new Durability(logIndex(9));
     durability.truncated(logIndex(3));
     expect(durability.index).toBe(2);
   });
 
-  it('begins anew with a snapshot', () => {
+  it('starts again from zero when a snapshot replaces the log', () => {
     const durability = new Durability(logIndex(4));
     const before = durability.issue(logIndex(9));
     durability.reset();
@@ -122,8 +122,8 @@ describe('durability', () => {
   });
 });
 
-describe('progress', () => {
-  it('pauses by messages and by bytes, and goes on as they are acknowledged', () => {
+describe("a follower's progress", () => {
+  it('pauses at the limits on messages and bytes in flight, and resumes as they are acknowledged', () => {
     const progress = new Progress(1);
     progress.becomeReplicate();
     progress.sent(logIndex(3), 10, 0, logIndex(0));
@@ -145,8 +145,8 @@ describe('progress', () => {
   });
 });
 
-describe('names and numbers', () => {
-  it('are checked', () => {
+describe('node ids, terms and log indexes', () => {
+  it('are validated', () => {
     expect(['n1', 'a.b-c_d', '1'].every(isNodeId)).toBe(true);
     expect(['', '-a', 'ä', 'a b', 'x'.repeat(64)].some(isNodeId)).toBe(false);
     expect(() => nodeId('')).toThrow(RangeError);

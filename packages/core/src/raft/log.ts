@@ -12,16 +12,19 @@ import {
   type TermRun,
 } from './types.ts';
 
-/** Entries without data weigh nothing by their bytes; a message holds no more of them all the same. */
+/**
+ * The maximum number of entries in one message. The limit on bytes is not enough, because entries without data count as
+ * 0 bytes.
+ */
 const MAX_ENTRIES = 65_536;
 
 /**
- * The approximate memory that an entry takes in addition to its data: its object, its view, and its own buffer or its
- * frame's.
+ * The approximate memory that an entry takes in addition to its data: its object, its view, and the buffer behind that
+ * view, which may be the buffer of a frame.
  */
 const ENTRY_BYTES = 320;
 
-/** The log after `base`. Of the older entries only the terms are in memory, and the tail is in memory in full. */
+/** The log after `base`. The newest entries are fully in memory. For older entries, only the terms are in memory. */
 export class RaftLog {
   #base: LogPosition;
   /** The terms of the entries after the base that are not in memory. */
@@ -67,12 +70,12 @@ export class RaftLog {
     return this.#bytes;
   }
 
-  /** Whether the entry at `index`, and so all after it, is in memory. */
+  /** Whether the entry at `index`, and therefore every later entry, is in memory. */
   isInMemory(index: number): boolean {
     return index > this.#before.index;
   }
 
-  /** The last of the entries of which memory holds nothing but the terms; the base without any. */
+  /** The index of the last entry that is not in memory; the base's index if all entries are in memory. */
   get lastOutOfMemory(): LogIndex {
     return this.#before.index;
   }
@@ -95,7 +98,10 @@ export class RaftLog {
     return last.term > own.term || (last.term === own.term && last.index >= own.index);
   }
 
-  /** The last index, not after `index`, whose term is at most `limit`: nothing in between can agree. At least the base. */
+  /**
+   * The last position at or before `index` whose term is at most `limit`, but no earlier than the base. The entries
+   * that are skipped have higher terms, so they cannot match the other node's log.
+   */
   lastIndexOfTermAtMost(index: number, limit: Term): LogPosition {
     let at = Math.min(index, this.last.index);
     while (at > this.#before.index && (this.termAt(at) as Term) > limit) at--;
@@ -105,8 +111,8 @@ export class RaftLog {
   }
 
   /**
-   * Entries from `from` on, which is in memory, through `through`, until their data exceed `maxBytes`; the first is always
-   * among them.
+   * The entries from `from` to `through` inclusive, stopping early once their data exceed `maxBytes`. The first entry
+   * is always included. `from` must be in memory.
    */
   slice(from: number, through: number, maxBytes: number): Entry[] {
     invariant(
@@ -142,12 +148,15 @@ export class RaftLog {
     this.#bytes -= bytesOf(removed);
   }
 
-  /** If the entries in memory take more than `maxBytes`, evicts the oldest and a few more, but none after `through`. */
+  /**
+   * If the entries in memory take more than `maxBytes`, evicts the oldest entries until they are somewhat below that
+   * limit. No entry after `through` is evicted.
+   */
   relieve(through: LogIndex, maxBytes: number): void {
     if (this.#bytes <= maxBytes) return;
     const most = through - this.#before.index;
     let count = 0;
-    // Each time copies what stays; a quarter at once makes that cheap.
+    // Each eviction copies the remaining entries, so evicting a quarter at once keeps the cost low.
     while (count < most && this.#bytes > maxBytes * 0.75)
       this.#bytes -= sizeOf(this.#entries[count++] as Entry);
     if (count <= 0) return;

@@ -34,7 +34,7 @@ function everyList<Item>(items: readonly Item[], length: number): Item[][] {
   return everyList(items, length - 1).flatMap((list) => items.map((item) => [...list, item]));
 }
 
-/** Member by member: what each becomes, or null where that makes no sense for it. */
+/** A reference model for one member: its role after the change, or null if the change is invalid for that member. */
 function becomes(part: Part, type: MembershipChange['type'] | null): Part | null {
   switch (type) {
     case null:
@@ -70,7 +70,8 @@ describe('changes of the members', () => {
         ).toBeNull();
         accepted++;
       }
-    // Each member may go 9 ways, 6 of which leave it no voter; 19 of those with a voter change no member.
+    // Each member has 9 valid combinations of role and change, 6 of which leave it a non-voter. Of the cases with at
+    // least one voter, 19 change no member.
     expect(accepted).toBe(9 ** 3 - 6 ** 3 - 19);
   });
 
@@ -86,7 +87,7 @@ describe('changes of the members', () => {
       }
   });
 
-  it('leave everybody else in place and in order', () => {
+  it('leave all other members unchanged and in their order', () => {
     const resolved = resolveChanges(
       configuration(ids('c', 'a', 'b'), ids('e', 'd')),
       parse('-a', '+f', '~g'),
@@ -103,7 +104,7 @@ describe('changes of the members', () => {
     expect(resolved).toMatchObject({ membership: { voters: ids('c', 'd', 'f'), learners: ids('a') } });
   });
 
-  it('do not touch the configuration that they start from', () => {
+  it('do not modify the configuration that they start from', () => {
     const before = Object.freeze({
       voters: Object.freeze(ids('a', 'b')),
       learners: Object.freeze(ids('c')),
@@ -115,7 +116,7 @@ describe('changes of the members', () => {
   });
 });
 
-describe('a change that makes no sense', () => {
+describe('an invalid change', () => {
   const THREE = configuration(ids('a', 'b', 'c'), ids('d'));
 
   it.each([
@@ -148,11 +149,11 @@ describe('a change that makes no sense', () => {
     ],
   ])('need not be a change at all: %j', (value, why) => {
     expect(resolveChanges(THREE, [value as unknown as MembershipChange])).toBe(why);
-    // It spoils the sensible ones that it comes with.
+    // One invalid change causes the valid changes in the same list to be refused too.
     expect(resolveChanges(THREE, [...parse('+e'), value as unknown as MembershipChange])).toBe(why);
   });
 
-  it('is one that a node named like a property of all objects asks for, no more and no less than another', () => {
+  it('is judged in the usual way for a node that is named like a property of Object.prototype', () => {
     const named = configuration(ids('constructor'), ids('toString'));
     expect(resolveChanges(named, parse('+constructor'))).toBe('constructor is a voter already');
     expect(resolveChanges(named, parse('+valueOf', '-toString'))).toMatchObject({
@@ -164,7 +165,7 @@ describe('a change that makes no sense', () => {
 describe('the address of a member', () => {
   const KNOWN = configuration(ids('a', 'b'), ids('c'), { a: '1.1.1.1:1', c: '3.3.3.3:3' });
 
-  it('comes with its adding, and replaces the one before', () => {
+  it('is set when the member is added, and replaces its previous address', () => {
     expect(resolveChanges(KNOWN, parse('+d@4.4.4.4:4'))).toMatchObject({
       addresses: { a: '1.1.1.1:1', c: '3.3.3.3:3', d: '4.4.4.4:4' },
     });
@@ -186,12 +187,12 @@ describe('the address of a member', () => {
     });
   });
 
-  it('is no change where it is the same', () => {
+  it('does not count as a change if it is the same as before', () => {
     expect(resolveChanges(KNOWN, parse('+a@1.1.1.1:1'))).toBe('a is a voter already');
     expect(resolveChanges(KNOWN, parse('~c@3.3.3.3:3'))).toBe('c is a learner already');
   });
 
-  it('stays when nobody speaks of it', () => {
+  it('is kept if a change does not mention it', () => {
     expect(resolveChanges(KNOWN, parse('~a', '+c'))).toMatchObject({ addresses: KNOWN.addresses });
   });
 });

@@ -17,7 +17,10 @@ import type { RaftState } from './state.ts';
 import { endTransfer } from './transfer.ts';
 import type { Configuration, Membership, NodeId } from './types.ts';
 
-/** Begins a change of the members, in any number of them at once (thesis §4.3), or says why not. */
+/**
+ * Begins a membership change, which may affect any number of members at once (thesis §4.3), or reports why the change
+ * is refused.
+ */
 export function changeMembership(
   state: RaftState,
   leadership: Leadership,
@@ -41,8 +44,9 @@ function refuse(state: RaftState, reason: MembershipRefusal, message: string): v
 }
 
 /**
- * Two changes must not be on their way at once, and a leader must first have committed in its own term: otherwise two
- * leaders' changes could commit on majorities that share no node (the "single-server bug", raft-dev 2015).
+ * Returns why no change may begin now, or null. Two changes must not be in progress at once, and a leader must first
+ * have committed an entry of its own term. Otherwise the changes of two leaders could commit on majorities that share
+ * no node (the "single-server bug", raft-dev 2015).
  */
 function whyBusy(state: RaftState, leadership: Leadership): string | null {
   if (leadership.transfer !== null) return 'a leadership transfer is in progress';
@@ -51,7 +55,10 @@ function whyBusy(state: RaftState, leadership: Leadership): string | null {
   return isJoint(state.configuration) ? 'the previous change is still in progress' : null;
 }
 
-/** Newcomers are not asked: they are not voters before they have caught up. */
+/**
+ * Returns an error message if too few of the future voters respond, and otherwise null. New voters are assumed to
+ * respond, because they become voters only after they have caught up.
+ */
 function whySilent(state: RaftState, leadership: Leadership, voters: readonly NodeId[]): string | null {
   const lives = (voter: NodeId): boolean =>
     voter === state.id ||
@@ -67,14 +74,14 @@ function isActiveMember(state: RaftState, leadership: Leadership, id: NodeId): b
   return progress !== undefined && isActive(state, progress);
 }
 
-/** What to append first on the way to `resolved`. */
+/** The first configuration to append in order to reach the requested membership. */
 function firstStage(now: Configuration, { membership, addresses }: ResolvedChange): Configuration {
   const { voters } = now;
   if (sameMembership({ voters, learners: [] }, { voters: membership.voters, learners: [] }))
     return atRest(membership, addresses);
   const newcomers = membership.voters.filter((voter) => !voters.includes(voter));
   if (newcomers.length === 0) return joint(now, membership, addresses);
-  // Until all of them have caught up, they only listen, and no member leaves.
+  // Until all new voters have caught up, they are only learners, and no member leaves.
   const listening = new Set([...now.learners, ...membership.learners, ...newcomers]);
   const learners = [...listening].filter((id) => !voters.includes(id));
   return { voters, learners, outgoing: [], target: membership, addresses };

@@ -14,7 +14,7 @@ import type { Raw } from '../testing/internal/stage.ts';
 const impossible = (message: object, own = 9): boolean => isImpossible(message as unknown as Message, own);
 const sample = (type: Raw['type']): Raw => samples().find((message) => message.type === type) as Raw;
 const TYPES = samples().map(({ type }) => type);
-/** No node is whole. */
+/** Every node has a damaged log. */
 const DAMAGED = {
   n1: damagedDiskOf([1, 1, 1, 1], 2),
   n2: damagedDiskOf([1, 1, 1, 1], 3),
@@ -23,8 +23,8 @@ const DAMAGED = {
 const members = (...voters: readonly string[]): Uint8Array =>
   encodeConfiguration(configuration(voters.map(nodeId)));
 
-describe('what honest nodes say', () => {
-  it('is never held to be impossible, and is of every type, in random runs', () => {
+describe('messages from correct nodes', () => {
+  it('are never judged impossible in random runs, which produce every type of message', () => {
     const said = new Map<string, number>();
     const doubted: Message[] = [];
     for (let seed = 1; seed <= 36; seed++) {
@@ -59,12 +59,12 @@ describe('what honest nodes say', () => {
     expect([...said.keys()].sort()).toEqual([...TYPES].sort());
   });
 
-  it('may be of any type and any possible number', () => {
+  it('are accepted for every type, with any valid numbers', () => {
     expect(samples().filter(impossible)).toEqual([]);
     expect(new Set(TYPES).size).toBe(17);
   });
 
-  it('may be of the greatest terms and indices that there are', () => {
+  it('may have the highest allowed terms and indexes', () => {
     const last = { index: 2 ** 52, term: OPEN_TERMS - 1 };
     const request = { ...sample('vote-request'), term: OPEN_TERMS, last };
     expect(impossible(request, 0)).toBe(false);
@@ -72,7 +72,7 @@ describe('what honest nodes say', () => {
   });
 
   it.each(TYPES)(
-    'may be a %s of any term up to a bound, and of one that elections can have led to from there',
+    "may be a %s of any term up to a fixed bound, and beyond that bound of a term slightly ahead of the receiver's",
     (type) => {
       const of = (term: number): object => ({ ...sample(type), term });
       const close = OPEN_TERMS - MAX_TERM_LEAP;
@@ -88,8 +88,8 @@ describe('what honest nodes say', () => {
   );
 });
 
-describe('what no honest node says', () => {
-  it.each(TYPES)('is a %s with any number that is none', (type) => {
+describe('a message is impossible', () => {
+  it.each(TYPES)('if it is a %s that contains an invalid number', (type) => {
     const worse = spoiled(sample(type), NO_NUMBERS);
     expect(worse.length).toBeGreaterThanOrEqual(NO_NUMBERS.length);
     expect(worse.filter((message) => !impossible(message))).toEqual([]);
@@ -98,7 +98,7 @@ describe('what no honest node says', () => {
   const ASKS_IN_TERM_0 = TYPES.filter(
     (type) => !/response|accepted|rejected/.test(type) || /read|propose/.test(type),
   );
-  it.each(ASKS_IN_TERM_0)('is a %s of term 0, in which nothing was ever asked', (type) => {
+  it.each(ASKS_IN_TERM_0)('if it is a %s of term 0, in which no request is ever sent', (type) => {
     const origin = { index: 0, term: 0 };
     const message = sample(type);
     const changed = {
@@ -110,7 +110,7 @@ describe('what no honest node says', () => {
     expect(impossible({ ...message, ...changed, term: 0 })).toBe(true);
   });
 
-  it('is a position with a term and no index, or with an index and no term', () => {
+  it('if it has a position in which only one of term and index is 0', () => {
     for (const type of ['pre-vote-request', 'vote-request', 'timeout-now'] as const) {
       expect(impossible({ ...sample(type), last: { index: 0, term: 0 } })).toBe(false);
       expect(impossible({ ...sample(type), last: { index: 3, term: 0 } })).toBe(true);
@@ -123,19 +123,19 @@ describe('what no honest node says', () => {
       expect(impossible({ ...sample('append-rejected'), hint })).toBe(true);
   });
 
-  it('is a candidate whose log is of the term that it stands for, or later', () => {
+  it("if a candidate's log ends in the term for which it campaigns, or in a later term", () => {
     for (const type of ['pre-vote-request', 'vote-request'] as const) {
       expect(impossible({ ...sample(type), last: { index: 3, term: 8 } })).toBe(false);
       expect(impossible({ ...sample(type), last: { index: 3, term: 9 } })).toBe(true);
     }
   });
 
-  it('is a leader whose log is of a later term than its own', () => {
+  it("if a leader's log ends in a later term than the leader's own", () => {
     for (const last of [9, 10])
       expect(impossible({ ...sample('timeout-now'), last: { index: 3, term: last } })).toBe(last > 9);
   });
 
-  it('is an append with a gap, an overlap, terms that fall, or terms beyond its own', () => {
+  it('if it is an append with a gap, an overlap, decreasing terms, or terms beyond the term of the message', () => {
     const entry = (index: number, ofTerm: number): object => ({
       index,
       term: ofTerm,
@@ -159,13 +159,13 @@ describe('what no honest node says', () => {
       expect(append(...entries), JSON.stringify(entries)).toBe(true);
   });
 
-  it('is an append with a configuration that is none, or in which nobody decides', () => {
+  it('if it is an append with a configuration that is invalid or has no voters', () => {
     const append = (kind: string, data: Uint8Array): boolean =>
       impossible({ ...sample('append-request'), entries: [{ index: 4, term: 9, kind, data }] });
     expect(append('configuration', members('n1'))).toBe(false);
     expect(append('configuration', members())).toBe(true);
     expect(append('configuration', members('n1').subarray(1))).toBe(true);
-    // What commands mean is not the protocol's business.
+    // The protocol does not interpret the data of commands.
     expect(append('command', members('n1').subarray(1))).toBe(false);
   });
 });
@@ -180,13 +180,13 @@ describe('the offer of a snapshot', () => {
   const offer = (changes: object, inTerm = 5): boolean =>
     isImpossibleOffer(inTerm, { ...META, ...changes }, 5);
 
-  it('may be of any position of the sender’s term or before', () => {
+  it('may have any position in the sender’s term or an earlier term', () => {
     expect(offer({})).toBe(false);
     expect(offer({}, 3)).toBe(false);
     expect(offer({ index: 2 ** 52, term: OPEN_TERMS }, OPEN_TERMS)).toBe(false);
   });
 
-  it('is impossible where it is of a later term, of nothing, or of numbers that are none', () => {
+  it('is impossible if the snapshot is of a later term, covers no entries, or has invalid numbers', () => {
     expect(offer({}, 2)).toBe(true);
     expect(offer({ index: 0, term: 0 })).toBe(true);
     expect(offer({ index: 0 })).toBe(true);
@@ -200,13 +200,13 @@ describe('the offer of a snapshot', () => {
     }
   });
 
-  it('is impossible without a name for its bytes, or with one that leads elsewhere', () => {
+  it("is impossible if the snapshot's id is empty, too long, or unsafe as a file name", () => {
     for (const id of ['', '../n1', 'a/b', 'a b', '.hidden', 'x'.repeat(129)])
       expect(offer({ id }), id).toBe(true);
     expect(offer({ id: 'x'.repeat(128) })).toBe(false);
   });
 
-  it('is impossible with members that are none, or among whom nobody decides', () => {
+  it('is impossible if the configuration is invalid or has no voters', () => {
     expect(offer({ configuration: configuration([]) })).toBe(true);
     expect(offer({ configuration: { ...META.configuration, learners: ['n1'] } })).toBe(true);
     expect(offer({ configuration: null })).toBe(true);

@@ -5,13 +5,17 @@ import { isSnapshotId, type Entry, type LogPosition, type SnapshotMeta } from '.
 /** Every term up to this one is accepted. Even an election every millisecond would take 34 years to reach it. */
 export const OPEN_TERMS = 2 ** 40;
 /**
- * Above {@link OPEN_TERMS}, a node accepts only terms that are at most this far ahead of its own. Without any bound,
- * one forged term could leave no room for another election. With a fixed bound, a forged term at that bound would make
- * every node refuse the next election. With this rule, a node that a forger has led to {@link OPEN_TERMS} still accepts
- * candidates from there. A node that was away at that time does not, and has to be replaced.
+ * Above {@link OPEN_TERMS}, a node accepts only terms that are at most this far ahead of its own term. Without any
+ * bound, one forged term could use up the range of terms and prevent all further elections. With a fixed bound, a
+ * forged term at that bound would make every node refuse the next election. With this rule, a node that a forged
+ * message has moved to {@link OPEN_TERMS} still accepts later candidates. A node that was offline at that time does not
+ * accept them, and has to be replaced.
  */
 export const MAX_TERM_LEAP = 2 ** 20;
-/** Beyond it, a forged position could leave no room for another entry. */
+/**
+ * The highest accepted index. A forged position beyond it could use up the range of indexes, so that no entry could
+ * follow.
+ */
 const MAX_INDEX = 2 ** 52;
 
 function isWhole(value: number): boolean {
@@ -25,14 +29,14 @@ function isPosition({ index, term }: LogPosition, limit: number): boolean {
   );
 }
 
-/** Whether a node in the term `own` may accept a message of `term`. */
+/** Whether a node whose current term is `own` may accept a message of `term`. */
 function isTerm(term: number, own: number): boolean {
   return isWhole(term) && term <= Math.max(OPEN_TERMS, own + MAX_TERM_LEAP);
 }
 
 /**
- * Whether no honest node can have sent `message` to a node in term `own`, whatever state it is in. A transport checks the
- * form of what comes in; this is about what it says.
+ * Whether `message` cannot have come from a correct node, whatever that node's state. `own` is the receiver's term. A
+ * transport checks the format of a message, whereas this function checks its content.
  */
 export function isImpossible(message: Message, own: number): boolean {
   const { term } = message;
@@ -78,7 +82,10 @@ function decides(data: Uint8Array): boolean {
   return typeof decoded !== 'string' && decoded.voters.length > 0;
 }
 
-/** Whether no honest node can have offered a snapshot so described, in `term`, to a node in term `own`. */
+/**
+ * Whether the offer of the snapshot `meta` in `term` cannot have come from a correct node. `own` is the receiver's
+ * term.
+ */
 export function isImpossibleOffer(term: number, meta: SnapshotMeta, own: number): boolean {
   return (
     !isTerm(term, own) ||
@@ -96,8 +103,8 @@ function isImpossibleAppend({ term, previous, entries, commit, round }: AppendRe
 }
 
 /**
- * Whether these entries cannot follow an entry at `index` of the term `newest`, in the log of a node in the term
- * `limit`.
+ * Whether these entries cannot follow an entry with the index `index` and the term `newest`, in the log of a node whose
+ * current term is `limit`.
  */
 function areImpossible(entries: readonly Entry[], index: number, newest: number, limit: number): boolean {
   return entries.some((entry, offset) => {

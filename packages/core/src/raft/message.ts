@@ -51,8 +51,8 @@ export interface AppendAccepted {
 }
 
 /**
- * The follower has no entry at `previous`, or one of another term. `hint` is the last position at which its log
- * can still agree with the leader's, so that one answer skips a whole term (Raft §5.3, last paragraph).
+ * The follower has no entry at `previous`, or its entry has a different term. `hint` is the last position at which its
+ * log can still agree with the leader's log, so that one answer skips a whole term (Raft §5.3, last paragraph).
  */
 export interface AppendRejected {
   readonly type: 'append-rejected';
@@ -63,9 +63,9 @@ export interface AppendRejected {
 }
 
 /**
- * Says that the leader lives. `commit` never exceeds what the leader knows this follower to hold. `round` numbers
- * the leader's read confirmations; the follower echoes it, and an echo of round r confirms every read that was
- * registered in round r or before (thesis §6.4).
+ * Tells a follower that the leader is alive. `commit` never exceeds the entries that this follower is known to hold.
+ * `round` numbers the leader's read confirmations. The follower echoes it, and an echo of round r confirms every read
+ * that was registered in round r or before (thesis §6.4).
  */
 export interface HeartbeatRequest {
   readonly type: 'heartbeat-request';
@@ -91,15 +91,18 @@ export interface TimeoutNow {
 }
 
 /**
- * Identifies a request of one node for good. `incarnation` is chosen at random at each of the node's starts. `id` grows
- * with each request and is never reused, not even by a retry.
+ * Uniquely identifies a request of one node, even across restarts. `incarnation` is chosen at random each time the node
+ * starts. `id` grows with each request and is never reused, not even by a retry.
  */
 export interface RequestName {
   readonly incarnation: number;
   readonly id: number;
 }
 
-/** A follower asks the leader of `term` up to where its own state must have applied the log to be read (thesis §6.4). */
+/**
+ * A follower asks the leader of `term` for the index that the follower must have applied before it serves a read
+ * (thesis §6.4).
+ */
 export interface ReadRequest extends RequestName {
   readonly type: 'read-request';
   readonly term: Term;
@@ -112,7 +115,7 @@ export interface ReadResponse extends RequestName {
   readonly index: LogIndex;
 }
 
-/** A follower passes commands on to the leader of `term`, which takes each request at most once. */
+/** A follower forwards commands to the leader of `term`, which accepts each request at most once. */
 export interface ProposeRequest extends RequestName {
   readonly type: 'propose-request';
   readonly term: Term;
@@ -126,13 +129,16 @@ export interface ProposeAccepted extends RequestName {
   readonly first: LogIndex;
 }
 
-/** Nothing was appended: too much waits already, or a leadership transfer is in progress. */
+/** Nothing was appended, because the leader's backlog is too large, or a leadership transfer is in progress. */
 export interface ProposeRefused extends RequestName {
   readonly type: 'propose-refused';
   readonly term: Term;
 }
 
-/** A node that lost entries to damage asks for those from `from` through `through`, all of them of `entriesTerm`. */
+/**
+ * A node that lost entries to disk damage requests the entries from `from` to `through` inclusive, which all have the
+ * term `entriesTerm`.
+ */
 export interface EntriesRequest {
   readonly type: 'entries-request';
   readonly term: Term;

@@ -6,7 +6,10 @@ import type { Entry, HardState, NodeId } from './types.ts';
 
 type Outgoing = Effect | { readonly type: 'promise'; readonly to: NodeId; readonly message: Message };
 
-/** Gathers the effects of one step: what must be stored first, then everything else in the order it came up. */
+/**
+ * Collects the effects of one step. The write to disk comes first, followed by the other effects in the order in which
+ * they were produced.
+ */
 export class Outbox {
   readonly #durability: Durability;
   readonly #log: RaftLog;

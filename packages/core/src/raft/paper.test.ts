@@ -31,8 +31,8 @@ describe('figure 7: whatever a follower holds, the leader brings it to agree', (
   };
 
   for (const [name, follower] of Object.entries(FOLLOWERS)) {
-    it(`(${name})`, () => {
-      // n1 holds the leader's log, n2 the follower's, n3 lets n1 win.
+    it(`case (${name})`, () => {
+      // n1 has the leader's log of the figure, and n2 has the follower's log. n3 provides the vote that lets n1 win.
       const cluster = new ScriptedCluster({
         size: 3,
         disks: { n1: disk(LEADER, 7), n2: disk(follower, 7), n3: disk(LEADER.slice(0, 9), 7) },
@@ -69,7 +69,10 @@ describe('figure 7: whatever a follower holds, the leader brings it to agree', (
 });
 
 describe('figure 8: an entry of an earlier term commits only along with one of the current term', () => {
-  /** (b) is over: S1 led term 2 and has entry 2 on S1 and S2; S5 led term 3, has another entry 2, and is down. */
+  /**
+   * The state after step (b). S1 led term 2, and its entry 2 is on S1 and S2. S5 led term 3, has a different entry 2,
+   * and is down.
+   */
   function afterB(): ScriptedCluster {
     const disks = {
       n1: disk([1, 2], 3),
@@ -83,7 +86,10 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     return cluster;
   }
 
-  /** (c) S1 leads term 4 and brings entry 2 to S3, an append of its own; its entry of term 4 reaches no peer. */
+  /**
+   * The state after step (c). S1 leads term 4 and replicates entry 2 to S3 in a separate append. Its entry of term 4
+   * reaches no peer.
+   */
   function afterC(): ScriptedCluster {
     const cluster = afterB();
     cluster.step('n1', { type: 'campaign' });
@@ -97,7 +103,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     return cluster;
   }
 
-  /** Lets enough time pass that no node counts on the old leader any more. */
+  /** Lets enough time pass that no node expects to hear from the old leader any more. */
   function forgetLeader(cluster: ScriptedCluster): void {
     for (const { id, alive } of cluster.nodes) if (alive) cluster.tick(id, 60);
     cluster.drop();
@@ -115,7 +121,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     cluster.crash('n1');
     cluster.restart('n5');
     forgetLeader(cluster);
-    // Term 4 is taken by S1's voters; S5 wins in a later one.
+    // The other nodes have already voted for S1 in term 4, so S5 wins in a later term.
     cluster.step('n5', { type: 'campaign' });
     cluster.stabilize();
     cluster.elect('n5');

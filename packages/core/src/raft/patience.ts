@@ -2,14 +2,17 @@
 //
 // The usual wait is the election timeout. Two things change it:
 //
-// - When the connection to the leader breaks, its process has probably died, so the node waits only two heartbeats. That
-//   holds for one attempt. An election takes two round trips and two syncs, which on a slow site is longer than two
-//   heartbeats, so further attempts at that pace would interrupt each other for ever.
-// - The election timeout itself may be too short for the site. Each term that passes without a leader therefore doubles the
-//   wait, up to a limit. Voters count those terms too, because a voter that gives up too early deposes its own candidate.
+// - When the connection to the leader breaks, the leader's process has probably died, so the node waits only two
+//   heartbeat intervals. This applies to one attempt only. An election takes two round trips and two syncs, which with
+//   a slow network or slow disks is longer than two heartbeat intervals. Further attempts at that pace would interrupt
+//   each other forever.
+// - The election timeout itself may be too short for the network and the disks. Each term that passes without a leader
+//   therefore doubles the wait, up to a limit. Voters count those terms too, because a voter that gives up too early
+//   deposes the candidate that it voted for.
 //
-// A failed pre-vote begins no term, and so does not lengthen the wait. It interrupts nobody, and its late answers still
-// count. A cluster that had no majority for an hour is thus as quick to elect a leader as one that has just lost it.
+// A failed pre-vote begins no term, and so does not lengthen the wait. It interrupts no other node, and its late
+// answers still count. A cluster that had no majority for an hour thus elects a leader as quickly as a cluster that has
+// just lost its leader.
 import type { RaftConfig } from './config.ts';
 
 /** No wait grows beyond this many election timeouts. */
@@ -31,7 +34,10 @@ export class Patience {
     this.#config = config;
   }
 
-  /** Ticks of silence after which the leader may be gone. Leases rest on the whole timeout (thesis §6.4.1). */
+  /**
+   * The number of ticks of silence after which the leader may be considered gone. Leases depend on the full election
+   * timeout, so it is never shortened if they are used (thesis §6.4.1).
+   */
   get silenceTicks(): number {
     const { electionTicks, heartbeatTicks, leaseMs } = this.#config;
     return this.#hasLostLeader && leaseMs === null
@@ -39,7 +45,7 @@ export class Patience {
       : electionTicks;
   }
 
-  /** The least wait before the next attempt. The election timer adds up to as much again by chance. */
+  /** The minimum wait before the next attempt. The election timer adds a random amount of up to the same length. */
   get campaignTicks(): number {
     const { electionTicks } = this.#config;
     if (this.#termsWithoutLeader === 0) return this.#hasTimedOut ? electionTicks : this.silenceTicks;

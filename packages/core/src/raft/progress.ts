@@ -4,18 +4,20 @@ import { logIndex, type LogIndex } from './types.ts';
 interface Inflight {
   readonly last: number;
   readonly bytes: number;
-  /** The leader's tick. */
+  /** The leader's tick at which the append was sent. */
   readonly sentAt: number;
-  /** Whether it told the follower of a commit. */
+  /** Whether the append told the follower of a new commit index. */
   readonly tellsCommit: boolean;
 }
 
 /**
- * What a leader knows of one follower's log, and how it sends to it:
+ * What a leader knows of one follower's log. The state determines how the leader sends to that follower:
  *
- * - `probe`: where the logs agree is not known; one append at a time, until one is answered.
- * - `replicate`: the logs agree up to `match`; appends are sent ahead of their answers, within limits.
- * - `snapshot`: what the follower needs is compacted away; nothing is sent until a snapshot has arrived or failed.
+ * - `probe`: the leader does not know up to where the logs agree. It sends one append at a time and waits for the
+ *   answer.
+ * - `replicate`: the logs agree up to `match`. Appends are sent without waiting for answers, within limits.
+ * - `snapshot`: the entries that the follower needs have been compacted. No appends are sent until the transfer of a
+ *   snapshot has succeeded or failed.
  */
 export class Progress {
   state: 'probe' | 'replicate' | 'snapshot' = 'probe';
@@ -40,11 +42,20 @@ export class Progress {
    * commits.
    */
   awaitedThrough = 0;
-  /** The follower is no longer a member: it is told so, for a while, and then forgotten. */
+  /**
+   * The number of ticks since the follower stopped being a member; null while it is a member. The leader keeps telling
+   * it of its removal for a while, and then forgets it.
+   */
   leavingTicks: number | null = null;
-  /** In `probe`: an append is on its way; wait for its answer, or for the next heartbeat's. */
+  /**
+   * In `probe`: whether an append is in flight. The leader then waits for the answer to that append, or to the next
+   * heartbeat.
+   */
   probing = false;
-  /** From which entry on some are being read for this follower, because memory no longer holds them. */
+  /**
+   * The first index of the entries that are being read from the store for this follower, because they are no longer in
+   * memory. Null if no read is in progress.
+   */
   loading: number | null = null;
   /** Set from the sending of a snapshot until the follower has caught up, or has proved too slow. */
   retention: LogRetention | null = null;
@@ -57,7 +68,7 @@ export class Progress {
 
   becomeProbe(next: number): void {
     this.state = 'probe';
-    // What was sent may have been lost.
+    // The commit index that was sent may have been lost.
     this.sentCommit = 0;
     this.next = Math.max(next, this.match + 1);
     this.probing = false;
@@ -84,8 +95,9 @@ export class Progress {
     while (this.#inflight[0] !== undefined && this.#inflight[0].last <= index) {
       const { bytes, sentAt, tellsCommit } = this.#inflight.shift() as Inflight;
       this.#inflightBytes -= bytes;
-      // An append serves as a heartbeat only once it is answered: a follower with a slow disk must still be heard. That of a
-      // single write does not, since it would postpone the heartbeat that announces the commit.
+      // An append counts as a heartbeat only once it is answered, because the leader must still hear from a follower
+      // with a slow disk. An append that announces no new commit, such as the append for a single write, never counts.
+      // It would postpone the heartbeat that announces that write's commit.
       if (tellsCommit) this.heartbeatAt = Math.max(this.heartbeatAt, sentAt);
     }
     if (index <= this.match) return false;

@@ -17,7 +17,7 @@ const ELECTION_TICKS = 4;
 const TICK_MS = 1;
 const MAX_DRIFT = 0.1;
 
-/** What a run went through, so that a run that met nothing does not pass for a good one. */
+/** Counts the events in a run, so that a run in which nothing interesting happened does not count as a success. */
 interface Coverage {
   leaders: number;
   committed: number;
@@ -27,7 +27,7 @@ interface Coverage {
   crashes: number;
   reads: number;
   followerReads: number;
-  /** Answered by a lease, while others could have been asked. */
+  /** Reads that were answered under a lease, in a cluster with more than one voter. */
   leaseReads: number;
   configurations: number;
   changes: number;
@@ -54,10 +54,10 @@ class RandomRun {
   readonly cluster: ScriptedCluster;
   readonly trace: string[] = [];
   readonly coverage: Coverage = { ...NOTHING };
-  /** For each read, what had ever been committed, anywhere, when it was asked for. */
+  /** For each read, the highest index that had been committed on any node when the read began. */
   readonly #floors = new Map<number, number>();
   readonly #isolated = new Set<NodeId>();
-  /** What leases rest on, where there are any. */
+  /** The nodes' clocks, on which leases depend; null if leases are off. */
   readonly #clocks: DriftingClocks | null;
   #commands = 0;
   #reads = 0;
@@ -100,7 +100,7 @@ class RandomRun {
     this.coverage.committed = this.cluster.invariants.committed.length;
   }
 
-  /** Every node is back, nothing is lost any more: the cluster must agree and go on. */
+  /** Restarts all nodes and stops losing messages. The cluster must then converge and make progress. */
   calm(): void {
     for (const node of this.cluster.nodes) if (!node.alive) this.cluster.restart(node.id);
     const final = `final`;
@@ -116,7 +116,7 @@ class RandomRun {
     this.#checkOnce();
   }
 
-  /** All members of a configuration that is at rest and committed. */
+  /** Whether every member has applied `command`, under a committed configuration with no change in progress. */
   #everybodyApplied(command: string): boolean {
     const { leader } = this.cluster;
     if (leader === undefined) return false;
@@ -125,7 +125,7 @@ class RandomRun {
     return membersOf(configuration).every((member) => this.#holds(this.cluster.node(member), command));
   }
 
-  /** Nothing that was proposed once is in the log twice, passed on, repeated or not. */
+  /** Checks that no command is in the log twice, even if it was forwarded or its message was duplicated. */
   #checkOnce(): void {
     const commands = this.cluster.invariants.committed
       .filter(({ kind }) => kind === 'command')
@@ -164,7 +164,10 @@ class RandomRun {
     for (const one of cluster.nodes) this.#checkReads(one);
   }
 
-  /** Lets a node tick. Where there are clocks, they pass first, and others may be due as well, or sooner than this one. */
+  /**
+   * Lets a node tick. If there are clocks, they advance first, and ticks may then be due on other nodes too, possibly
+   * before this node's tick.
+   */
   #passTime(node: ScriptedNode): void {
     const { random, cluster } = this;
     const mean = TICK_MS / cluster.nodes.length;
@@ -223,7 +226,10 @@ class RandomRun {
     this.cluster.check();
   }
 
-  /** Asks for any change, sensible or not, of the cluster's leader as often as of any other node. */
+  /**
+   * Requests a random membership change, which may be invalid. The request usually goes to the leader, and otherwise to
+   * `node`.
+   */
   #changeMembers(node: ScriptedNode): void {
     const { random, cluster } = this;
     const asked = random.chance(0.9) ? (cluster.leader ?? node) : node;
@@ -289,7 +295,7 @@ describe("Raft's five properties under loss, duplication, reordering and crashes
     expect(totals.forwards).toBeGreaterThan(SEEDS / 10);
   });
 
-  it('replays to the same trace from the same seed', () => {
+  it('are checked in runs that produce the same trace from the same seed', () => {
     for (const seed of [7, 8]) expect(run(seed).trace).toEqual(run(seed).trace);
     expect(run(7).trace).not.toEqual(run(8).trace);
   });

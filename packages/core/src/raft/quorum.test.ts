@@ -10,13 +10,19 @@ interface Halves {
 
 const NODES = Array.from({ length: 10 }, (_, position) => nodeId(`n${position + 1}`));
 
-/** The first `incoming` nodes, and `outgoing` of which as many are new as the overlap leaves. */
+/**
+ * A configuration whose voters are the first `incoming` nodes. It has `outgoing` outgoing voters, `overlap` of which
+ * are also among the voters.
+ */
 function halves(incoming: number, outgoing: number, overlap: number): Halves {
   const first = incoming - overlap;
   return { voters: NODES.slice(0, incoming), outgoing: NODES.slice(first, first + outgoing) };
 }
 
-/** Every pair of halves with up to `most` voters each, with every overlap; an empty `outgoing` is no second half. */
+/**
+ * Every pair of halves with up to `most` voters each, with every possible overlap. An empty `outgoing` means that the
+ * configuration is not joint.
+ */
 function allHalves(most: number): Halves[] {
   const found: Halves[] = [];
   for (let incoming = 1; incoming <= most; incoming++)
@@ -26,7 +32,7 @@ function allHalves(most: number): Halves[] {
   return found;
 }
 
-/** Calls `visit` with every way to give each of `count` nodes one of `choices` numbers. */
+/** Calls `visit` with every possible assignment of one of `choices` numbers to each of `count` nodes. */
 function everyChoice(count: number, choices: number, visit: (chosen: readonly number[]) => void): void {
   const chosen = new Array<number>(count).fill(0);
   for (;;) {
@@ -40,13 +46,19 @@ function everyChoice(count: number, choices: number, visit: (chosen: readonly nu
 
 const nodesIn = ({ voters, outgoing }: Halves): NodeId[] => [...new Set([...voters, ...outgoing])];
 
-/** Counting, as the thesis says it: more than half, of each half that there is. */
+/**
+ * The naive definition from the thesis: more than half of the voters must agree and, in a joint configuration, more
+ * than half of the outgoing voters too.
+ */
 function agreeNaively({ voters, outgoing }: Halves, agrees: (voter: NodeId) => boolean): boolean {
   const most = (half: readonly NodeId[]): boolean => 2 * half.filter(agrees).length > half.length;
   return most(voters) && (outgoing.length === 0 || most(outgoing));
 }
 
-/** Compares with counting over every choice for every configuration; one comparison fails loudly, not a hundred thousand. */
+/**
+ * Compares `ours` with `naive` for every assignment in every configuration. Throws at the first mismatch, so that a bug
+ * does not cause a hundred thousand failures.
+ */
 function compareAll<Result>(
   choices: number,
   ours: (half: Halves, choice: (voter: NodeId) => number) => Result,
@@ -70,7 +82,7 @@ function compareAll<Result>(
 }
 
 describe('a majority', () => {
-  it('is the smallest number of which no two can be apart', () => {
+  it('is the smallest size at which any two groups must share a node', () => {
     for (let size = 1; size <= 1_000; size++) {
       expect(2 * majority(size)).toBeGreaterThan(size);
       expect(2 * (majority(size) - 1)).toBeLessThanOrEqual(size);
@@ -78,7 +90,7 @@ describe('a majority', () => {
   });
 });
 
-describe('what a majority has reached', () => {
+describe('the value that a majority has reached', () => {
   it('is what counting says, for up to seven voters and every order of what they have', () => {
     for (let size = 1; size <= 7; size++)
       everyChoice(size, size <= 5 ? 6 : 4, (values) => {
@@ -87,7 +99,7 @@ describe('what a majority has reached', () => {
       });
   });
 
-  it('leaves what it was given in its order', () => {
+  it('is computed without reordering the input', () => {
     const values = [1, 3, 2];
     expect(quorumValue(values)).toBe(2);
     expect(values).toEqual([1, 3, 2]);
@@ -105,7 +117,7 @@ function reachedBy(values: readonly number[], value: number): number {
   return values.filter((other) => other >= value).length;
 }
 
-describe('what both halves of a joint configuration have reached', () => {
+describe('the value that both halves of a joint configuration have reached', () => {
   it('is what counting says, for up to five and five voters, with every overlap', () => {
     const compared = compareAll(
       3,
@@ -131,7 +143,7 @@ describe('what both halves of a joint configuration have reached', () => {
     expect(of([a], [b])).toBe(20);
   });
 
-  it('is held back by voters that were never heard of', () => {
+  it('is held back by voters that have never answered', () => {
     const { voters } = halves(3, 0, 0);
     expect(reachedByQuorum({ voters, outgoing: [] }, (voter) => (voter === 'n1' ? 9 : 0))).toBe(0);
   });
@@ -147,7 +159,7 @@ describe('a quorum', () => {
     expect(compared).toBe(7_296);
   });
 
-  it('shares somebody with every other quorum of the same configuration, and of a joint one that it is a half of', () => {
+  it('overlaps every other quorum of the same configuration, and in a joint configuration is also a quorum of the new voters alone', () => {
     for (const half of allHalves(3)) {
       const quorums: NodeId[][] = [];
       const nodes = nodesIn(half);
@@ -163,7 +175,7 @@ describe('a quorum', () => {
     }
   });
 
-  it('is never there where nobody votes', () => {
+  it('does not exist if there are no voters', () => {
     expect(isQuorum({ voters: [], outgoing: [] }, () => true)).toBe(false);
     expect(isQuorum({ voters: [], outgoing: NODES.slice(0, 1) }, () => true)).toBe(false);
   });
@@ -172,7 +184,10 @@ describe('a quorum', () => {
 describe('a vote', () => {
   const [GRANTED, REFUSED] = [1, 2];
 
-  /** Won: enough have granted. Lost: not even all that are missing could make it won. */
+  /**
+   * A vote is won if enough voters have granted it. It is lost if it could not be won even if all remaining voters
+   * granted it.
+   */
   function naively(half: Halves, choice: (voter: NodeId) => number): 'won' | 'lost' | 'open' {
     if (agreeNaively(half, (voter) => choice(voter) === GRANTED)) return 'won';
     return agreeNaively(half, (voter) => choice(voter) !== REFUSED) ? 'open' : 'lost';
@@ -188,7 +203,7 @@ describe('a vote', () => {
     expect(compared).toBe(196_557);
   });
 
-  it('of a node that is no voter counts for nothing', () => {
+  it('from a node that is not a voter is not counted', () => {
     const { voters } = halves(3, 0, 0);
     const stranger = nodeId('n9');
     const votes = new Map([

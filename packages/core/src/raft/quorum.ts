@@ -6,8 +6,8 @@ export function majority(size: number): number {
 }
 
 /**
- * The greatest value that a majority of the voters has reached. The values are sorted on every call, because an
- * incrementally maintained order is where quorum bugs hide.
+ * The greatest value that a majority of the voters has reached. The values are sorted on every call, because
+ * maintaining their order incrementally is a common source of quorum bugs.
  */
 export function quorumValue(values: readonly number[]): number {
   const descending = [...values].sort((a, b) => b - a);

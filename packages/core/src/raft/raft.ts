@@ -42,7 +42,7 @@ export class Raft {
     this.#state = new RaftState(config, restored);
   }
 
-  /** Takes one input and says what is to be done. Throws `InvariantError` if the node must not go on. */
+  /** Processes one input and returns the effects to perform. Throws `InvariantError` if the node must stop. */
   step(input: Input): Effect[] {
     this.#view = null;
     this.#dispatch(input);
@@ -50,7 +50,7 @@ export class Raft {
     return this.#state.out.take();
   }
 
-  /** The term of the entry at `index`, as far as it is in the log. */
+  /** The term of the entry at `index`; undefined if the log does not have it. */
   termAt(index: LogIndex): Term | undefined {
     return this.#state.log.termAt(index);
   }
@@ -65,7 +65,10 @@ export class Raft {
     return this.#state.snapshot?.index ?? logIndex(0);
   }
 
-  /** How many of the next ticks only count: they may be taken late, as long as it is before any other input. */
+  /**
+   * How many of the next ticks are idle, which means that they only advance counters. Idle ticks may be run late, as
+   * long as they run before any other input.
+   */
   get idleTicks(): number {
     return idleTicks(this.#state);
   }
@@ -75,7 +78,7 @@ export class Raft {
     return this.#state.patience.slowElections;
   }
 
-  /** The configuration that was in effect at `index`, for a snapshot there. */
+  /** The configuration that was in effect at `index`, for a snapshot at that index. */
   configurationAt(index: LogIndex): Configuration {
     return this.#state.configurationAt(index);
   }
@@ -123,7 +126,7 @@ export class Raft {
         this.#forgetLeader();
         return;
       case 'replay':
-        // A leader commits these entries with the first of its own term.
+        // A leader commits these entries together with the first entry of its own term.
         if (state.current.role !== 'leader') state.commitTo(state.knownCommit);
         return;
       case 'propose':
@@ -211,13 +214,16 @@ export class Raft {
     if (state.mayCampaign) preCampaign(state);
     else {
       state.timer.redraw();
-      // The node may have been removed without hearing of it, and needs to find that out.
+      // Forgets the leader. The node may have been removed without being told, and needs to find that out.
       if (state.leader !== null) state.setRole(state.current, null);
     }
     seekLostEntries(state);
   }
 
-  /** A leader's lease rests on this node's silence: it must not vote, not even for itself (thesis §6.4.1). */
+  /**
+   * Whether the node may campaign without a request from the leader. A leader's lease depends on this node not voting
+   * while that leader is alive, not even for itself (thesis §6.4.1).
+   */
   #mayCampaignUnasked(): boolean {
     const { mayCampaign, config, hasLiveLeader } = this.#state;
     return mayCampaign && (config.leaseMs === null || !hasLiveLeader);

@@ -17,8 +17,9 @@ export function read(state: RaftState, leadership: Leadership, id: number, nowMs
 }
 
 /**
- * Registers a read for a follower's client. The request is of the current term, and left after the read began, so it confirms
- * this leader for that read just as the follower's answer to a round would. Where the two are a quorum, no round is needed.
+ * Registers a read for a follower's client. The request is of the current term, and was sent after the read began. It
+ * therefore confirms this leader for that read, just as the follower's answer to a round of heartbeats would. If the
+ * leader and the follower together are a quorum, no round is needed.
  */
 export function handleReadRequest(
   state: RaftState,
@@ -37,7 +38,7 @@ export function handleReadRequest(
   sendAwaitedCommit(state, leadership, follower, progress);
 }
 
-/** Registers reads that came too early, if there are any and it is time. */
+/** Registers the reads that arrived before the leader had committed an entry of its own term, once it has done so. */
 export function registerEarlyReads(state: RaftState, leadership: Leadership): void {
   if (leadership.reads.hasEarly && knowsCommit(state))
     registerReads(state, leadership, leadership.reads.takeEarly());
@@ -48,7 +49,10 @@ function knowsCommit(state: RaftState): boolean {
   return state.log.termAt(state.commit) === state.term;
 }
 
-/** A single read asks only a majority. The next read or tick that finds it waiting asks the others too. */
+/**
+ * A single read is sent only to a majority of the voters. If it is still waiting at the next read or tick, the other
+ * followers are asked too.
+ */
 function registerReads(state: RaftState, leadership: Leadership, readers: readonly Reader[]): void {
   const { reads, quickest, lease } = leadership;
   const asksAll =
@@ -61,7 +65,7 @@ function registerReads(state: RaftState, leadership: Leadership, readers: readon
   confirmRounds(state, leadership);
 }
 
-/** Settles what a majority has confirmed by its answers so far. */
+/** Answers the reads that a majority has confirmed so far. */
 export function confirmRounds(state: RaftState, leadership: Leadership): void {
   const confirmed = reachedByQuorum(state.configuration, (voter) =>
     voter === state.id ? leadership.reads.round : (leadership.progress.get(voter)?.round ?? 0),

@@ -13,8 +13,9 @@ interface PendingRead {
 }
 
 /**
- * Reads that wait until a majority has confirmed, after they were registered, that the leader still leads (thesis §6.4).
- * Confirmations are numbered by rounds that only grow; nothing a caller supplies ever identifies one.
+ * Reads that wait for a majority to confirm that this node is still the leader. The confirmation must come after the
+ * read was registered (thesis §6.4). Confirmations are identified by round numbers, which only grow, and never by a
+ * value that a caller supplies.
  */
 export class Reads {
   #round = 0;
@@ -45,7 +46,7 @@ export class Reads {
     return readers;
   }
 
-  /** Opens a round that confirms whatever was registered before. */
+  /** Opens a round, which will confirm all reads that were registered before it. */
   open(): number {
     return ++this.#round;
   }
@@ -55,7 +56,7 @@ export class Reads {
     this.#pending.push({ reader, round: this.open(), index });
   }
 
-  /** Removes and returns the reads that round `confirmed` and those before it settle. */
+  /** Removes and returns the reads that belong to the round `confirmed` or to an earlier round. */
   confirm(confirmed: number): PendingRead[] {
     if ((this.#pending[0]?.round ?? Number.POSITIVE_INFINITY) > confirmed) return [];
     const settled = this.#pending.filter(({ round }) => round <= confirmed);

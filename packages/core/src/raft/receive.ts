@@ -25,7 +25,10 @@ import { handleEntriesRequest, handleEntriesResponse } from './restoration.ts';
 import type { RaftState } from './state.ts';
 import type { LogPosition, NodeId, Term } from './types.ts';
 
-/** Requests are accepted from any sender: a node may be asked before it knows the configuration that the asker is in. */
+/**
+ * Requests are accepted from any sender, because a node may receive a request before it knows the configuration that
+ * includes the sender.
+ */
 export function receive(state: RaftState, from: NodeId, message: Message): void {
   switch (message.type) {
     case 'pre-vote-request':
@@ -68,7 +71,10 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
   }
 }
 
-/** A member's answer may tell of a newer term; a removed node cannot make a leader step down (thesis §4.2.3). */
+/**
+ * Adopts a newer term from an answer, but only if the sender is a member. A removed node thus cannot make a leader step
+ * down (thesis §4.2.3).
+ */
 function learnTerm(state: RaftState, from: NodeId, term: Term): void {
   if (state.peers.includes(from)) becomeFollower(state, term, null);
   else state.ignore(from, 'unknown_peer');
@@ -91,7 +97,7 @@ function receiveFromLeader(
   message: AppendRequest | HeartbeatRequest | TimeoutNow,
 ): void {
   if (message.term < state.term) {
-    // The answer's term makes a leader of an earlier term step down, even one that no election ever reached.
+    // The term in this answer makes an outdated leader step down, even if no vote request ever reached that leader.
     if (message.type !== 'timeout-now')
       state.out.send(from, { type: 'heartbeat-response', term: state.term, round: 0 });
     return;
@@ -105,7 +111,8 @@ function receiveFromLeader(
       handleHeartbeat(state, from, message);
       return;
     case 'timeout-now':
-      // A node that has yet to receive, or to store, what the leader has could not win, or must not lead.
+      // A node must first have received and stored the leader's entries. Otherwise it either could not win, or must not
+      // lead.
       if (state.mayCampaign && holdsDurably(state, message.last)) campaign(state, true);
       return;
   }
@@ -115,7 +122,10 @@ function holdsDurably({ log, durability }: RaftState, position: LogPosition): bo
   return log.contains(position) && durability.index >= position.index;
 }
 
-/** Follows the leader of a term; a term has but one. */
+/**
+ * Follows `leader` in `term`. Returns false if another node already leads that term, because a term has only one
+ * leader.
+ */
 export function follow(state: RaftState, leader: NodeId, term: Term): boolean {
   if (term === state.term && state.leader !== null && state.leader !== leader) {
     state.ignore(leader, 'second_leader');
@@ -134,7 +144,7 @@ function receiveAnswer(state: RaftState, from: NodeId, message: Answer): void {
     case 'read-response':
     case 'propose-accepted':
     case 'propose-refused':
-      // Only the leader of the term was asked.
+      // The request was sent only to the leader of this term, so no other node may answer it.
       if (from !== state.leader) state.ignore(from, 'second_leader');
       else if (message.type === 'read-response') handleReadResponse(state, message);
       else handleProposeAnswer(state, message);

@@ -13,10 +13,16 @@ import {
   type SnapshotMeta,
 } from './types.ts';
 
-/** The maximum number of appends that are read from the store at once. With one, a follower hardly gains on a busy leader. */
+/**
+ * The maximum number of appends whose entries are read from the store at once. With only one append per read, a
+ * follower would hardly catch up with a busy leader.
+ */
 const APPENDS_PER_LOAD = 16;
 
-/** Puts entries of the current term at the end of the log and on their way to all peers. Returns the first one's index. */
+/**
+ * Appends entries of the current term to the log, and starts sending them to all peers. Returns the index of the first
+ * new entry.
+ */
 export function append(
   state: RaftState,
   leadership: Leadership,
@@ -71,7 +77,7 @@ function bytesToLoad({ maxAppendBytes, maxInflightBytes }: RaftConfig, progress:
   return Math.min(Math.max(allowed, maxAppendBytes), APPENDS_PER_LOAD * maxAppendBytes);
 }
 
-/** Sends what was read for `peer`, if it is still what the peer lacks. */
+/** Sends the entries that were read for `peer`, if they are still the next entries that the peer needs. */
 export function handleEntriesLoaded(
   state: RaftState,
   leadership: Leadership,
@@ -117,7 +123,10 @@ function sendEntries(
   progress.sent((entries.at(-1) as Entry).index, bytes, leadership.ticks, state.commit);
 }
 
-/** Asks with an empty append where the logs agree; the answer also tells whether appends on their way were lost. */
+/**
+ * Sends an empty append to find out up to where the logs agree. The answer also reveals whether appends in flight were
+ * lost.
+ */
 export function probe(state: RaftState, leadership: Leadership, peer: NodeId, progress: Progress): void {
   if (progress.next <= state.log.base.index) {
     sendSnapshot(state, peer, progress);
@@ -150,7 +159,8 @@ function sendAppend(
 }
 
 function sendSnapshot(state: RaftState, peer: NodeId, progress: Progress): void {
-  // A peer that does not answer heartbeats would not take a snapshot either; its first answer brings us back here.
+  // A peer that does not answer heartbeats would not receive a snapshot either. This function is called again when the
+  // peer answers.
   if (!isActive(state, progress)) return;
   progress.becomeSnapshot(state.snapshot?.index ?? state.log.base.index);
   state.out.push({ type: 'send-snapshot', to: peer, term: state.term });
@@ -171,7 +181,7 @@ export function handleSnapshotSent(
   const progress = leadership.progress.get(peer);
   if (progress?.state !== 'snapshot') return;
   progress.becomeProbe(ok && meta !== null ? meta.index + 1 : progress.match + 1);
-  // After a failure the next heartbeat's answer tries again, not this very moment.
+  // After a failure, the leader retries when the next heartbeat is answered, not immediately.
   progress.probing = true;
   if (ok) probe(state, leadership, peer, progress);
 }

@@ -4,7 +4,7 @@ import { Requests } from './requests.ts';
 
 const LIMIT = 10;
 
-/** Forwards a proposal, and answers it after `ticks`. Returns the tick at which it was given up, or null. */
+/** Forwards a proposal, and answers it after `ticks`. Returns the tick at which the proposal was abandoned, or null. */
 function answerAfter(requests: Requests, ticks: number): number | null {
   const name = requests.addProposal();
   let givenUpAt = null;
@@ -14,12 +14,12 @@ function answerAfter(requests: Requests, ticks: number): number | null {
   return givenUpAt;
 }
 
-it('doubles the time limit after each late answer, up to eight times', () => {
+it('the time limit of forwarded requests doubles after each late answer, up to eight times its initial value', () => {
   const requests = new Requests(1);
   expect([1, 2, 3, 4, 5].map(() => answerAfter(requests, 100))).toEqual([10, 20, 40, 80, 80]);
 });
 
-it('keeps the longer limit while answers need it, and returns to the usual one after quick answers', () => {
+it('the time limit of forwarded requests stays extended while answers are slow, and returns to normal after quick answers', () => {
   const requests = new Requests(1);
   expect([25, 25, 25, 25, 25].map((ticks) => answerAfter(requests, ticks))).toEqual([
     10,

@@ -3,7 +3,10 @@ import { MAX_BACKOFF } from './patience.ts';
 
 interface PendingRead {
   readonly id: number;
-  /** The numbers of the requests for it. All left after the read began, so the answer to any of them serves it. */
+  /**
+   * The ids of the requests that were sent for this read. All of them were sent after the read began, so the answer to
+   * any of them can serve the read.
+   */
   readonly requests: number[];
   ticks: number;
   ticksSinceRequest: number;
@@ -19,11 +22,11 @@ export class Requests {
   #requests = 0;
   #reads: PendingRead[] = [];
   readonly #proposals = new Map<number, { ticks: number }>();
-  /** The number of the newest request that was given up since `#backoff` last changed. */
+  /** The id of the newest request that was abandoned since `#backoff` last changed. */
   #givenUp = 0;
-  /** The multiple of the time limit that requests to this leader get. */
+  /** The factor by which the time limit is extended for requests to this leader. */
   #backoff = 1;
-  /** The time limit without the backoff, as the last tick gave it. */
+  /** The time limit without the backoff, as passed to the last call of `tick`. */
   #limitTicks = 0;
 
   constructor(incarnation: number) {
@@ -40,7 +43,7 @@ export class Requests {
     return this.#name(this.#requests);
   }
 
-  /** The read that `name` was a request for, which no longer waits then. */
+  /** Removes the read for which this request was sent, and returns the read's id. */
   takeRead({ incarnation, id }: RequestName): number | undefined {
     if (incarnation !== this.#incarnation) return undefined;
     this.#noteAnswer(id);
@@ -56,7 +59,7 @@ export class Requests {
     return this.#name(id);
   }
 
-  /** Whether `name` is of a proposal that waits for its answer, which it no longer does then. */
+  /** Removes the proposal for which this request was sent, and returns whether it was still waiting. */
   takeProposal({ incarnation, id }: RequestName): boolean {
     if (incarnation !== this.#incarnation) return false;
     this.#noteAnswer(id);
@@ -64,20 +67,23 @@ export class Requests {
     return this.#proposals.delete(id);
   }
 
-  /** A late answer shows that the request was not lost, but that the time limit is too short for the way to the leader. */
+  /**
+   * An answer to an abandoned request shows that the request was not lost, but that the time limit is too short for the
+   * round trip to the leader.
+   */
   #noteAnswer(id: number): void {
     if (id > this.#givenUp) return;
     this.#givenUp = 0;
     this.#backoff = Math.min(2 * this.#backoff, MAX_BACKOFF);
   }
 
-  /** A quick answer shows that the delay is over, so a lost request need not wait that long any more. */
+  /** A quick answer shows that the delay is over, so the time limit is reduced again. */
   #noteWait(answered: { readonly ticks: number } | undefined): void {
     if (answered === undefined || this.#backoff === 1) return;
     if (answered.ticks < (this.#backoff * this.#limitTicks) / 4) this.#backoff /= 2;
   }
 
-  /** Lets a tick pass. Says which reads to ask for again, and which reads and proposals have waited for too long. */
+  /** Advances time by one tick. Returns the reads to request again, and the reads and proposals that have timed out. */
   tick(
     repeatTicks: number,
     limitTicks: number,

@@ -4,12 +4,16 @@ import type { RaftState } from './state.ts';
 import { logIndex, type Entry, type LogIndex, type LogPosition, type NodeId, type Term } from './types.ts';
 
 /*
- * A damaged log often tells still which entries it held: those behind the damage can be read, and what lies between two
- * entries of one term is of that term, too. (Its leader made both, and never removes anything from its log, so a node that
- * holds the later one holds the earlier one and all between.) An entry is named by its index and its term alone (log
- * matching, Raft §5.3). So such a node takes what it lacks from any peer that has it, be that a damaged node, too, and then
- * holds what it held before. This is the repair of "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18, §3.4):
- * a cluster in which no node is whole comes back as long as each entry is intact on one of those that can be reached.
+ * A damaged log often still reveals which entries it held. The entries after the damage can be read, and all entries
+ * between two entries of the same term belong to that term too. (The leader of that term created both entries, and a
+ * leader never removes anything from its log. So a node that holds the later entry also holds the earlier entry and all
+ * entries between them.)
+ *
+ * An entry is identified by its index and its term alone (log matching, Raft §5.3). So a damaged node can fetch its
+ * missing entries from any peer that has them, even from another damaged node, and then holds the same log as before.
+ *
+ * This is the repair described in "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18, §3.4). A cluster in
+ * which every node is damaged recovers as long as each entry is intact on at least one reachable node.
  */
 
 /** Entries that are missing, all of one term. */
@@ -77,7 +81,10 @@ function goOn(state: RaftState): Gap | null {
   return null;
 }
 
-/** Whether a log that ends at `last` is a beginning of the one that held the saved entries `before` and `next`. */
+/**
+ * Whether a log that ends at `last` is a prefix of the former log, which contained the salvaged entries `before` and
+ * `next`.
+ */
 function leadsTo(next: LogPosition, before: LogPosition | undefined, last: LogPosition): boolean {
   const isKnown = before?.index === last.index && next.index === last.index + 1;
   return last.term === (isKnown ? before.term : next.term);
@@ -89,7 +96,10 @@ function contiguous(entries: readonly Entry[]): readonly Entry[] {
   return end < 0 ? entries : entries.slice(0, end);
 }
 
-/** The entries of a gap from its beginning on, until their data exceed `maxBytes`; one at least where there is one. */
+/**
+ * The salvaged entries from the start of a gap, until their data exceed `maxBytes`. If the gap's first entry is
+ * available, it is always included.
+ */
 function runOf(saved: readonly Entry[], { from, through, term }: Gap, maxBytes: number): readonly Entry[] {
   const start = saved.findIndex(({ index }) => index === from);
   if (start < 0) return [];

@@ -96,13 +96,13 @@ describe('the checks of the specification', () => {
     return { ...member, running };
   }
 
-  it('find nothing in a cluster that is well', () => {
+  it('find no violation in a healthy cluster', () => {
     const { scene } = healthy();
     expect(scene.everCommitted).toEqual([1, 1]);
     for (const name of PROPERTY_NAMES) expect(SPECIFICATION[name](scene), name).toBeGreaterThan(0);
   });
 
-  it('each find what they are there to find', () => {
+  it('each detect the violation that they are meant to detect', () => {
     const { scene, members } = healthy();
     const [n1, n2, n3] = members;
     const broken: Readonly<Record<PropertyName, Scene>> = {

@@ -27,8 +27,8 @@ import {
 } from './types.ts';
 
 /**
- * Of the entries that no follower waits for, this many bytes stay in memory, for the next leader. More would outlive the young generation,
- * and to free them the garbage collector would mark the whole heap.
+ * This many bytes of entries stay in memory even if no follower needs them, for use by the next leader. A larger amount
+ * would survive the garbage collector's young generation, and freeing it would then require marking the whole heap.
  */
 const UNNEEDED_BYTES = 4 * 1024 * 1024;
 
@@ -37,14 +37,14 @@ export interface Restored {
   readonly hardState: HardState;
   readonly base: LogPosition;
   /**
-   * Set if entries after the base were not loaded. Those after the snapshot are committed, and no effect hands them
-   * over.
+   * Set if entries after the base were not loaded. The omitted entries after the snapshot are committed, but no `apply`
+   * effect is produced for them.
    */
   readonly omitted?: OmittedEntries;
   readonly entries: readonly Entry[];
   /** The snapshot that the state machine was restored from; the log holds its position, or begins after it. */
   readonly snapshot: SnapshotMeta | null;
-  /** Set where the log was damaged, and lacks what it held. */
+  /** Set if the log was damaged and has lost entries. */
   readonly lost?: LostEntries;
   /** The entries salvaged from beyond the damage; see `StoredLog`. */
   readonly salvaged?: readonly Entry[];
@@ -60,7 +60,7 @@ export const BLANK: Restored = {
   snapshot: null,
 };
 
-/** Votes gathered so far, one's own among them. */
+/** The votes received so far, including the node's own vote. */
 export type Votes = Map<NodeId, boolean>;
 
 export interface PreCandidacy {
@@ -74,11 +74,14 @@ export interface PreCandidacy {
 export type RoleState =
   | { readonly role: 'follower' }
   | PreCandidacy
-  /** `ownVote` is the write that makes the vote for itself durable; it counts from then on. */
+  /**
+   * `ownVote` is the number of the write that stores the node's vote for itself. That vote counts once the write is
+   * durable.
+   */
   | { readonly role: 'candidate'; readonly votes: Votes; readonly ownVote: number }
   | Leadership;
 
-/** Everything a node knows: Raft's figure 2, and the effects of the step at hand. */
+/** A node's complete protocol state: the state in Raft's figure 2, and the effects of the current step. */
 export class RaftState {
   readonly config: RaftConfig;
   readonly log: RaftLog;
@@ -100,7 +103,7 @@ export class RaftState {
    * then.
    */
   overloaded = false;
-  /** Ticks since a leader was last heard from; infinite for one that is known to be gone. */
+  /** The number of ticks since the node last heard from a leader; Infinity if the leader is known to be gone. */
   #ticksSinceLeader: number;
   readonly #configurations: ConfigurationHistory;
   #peers: readonly NodeId[] = [];
@@ -142,7 +145,8 @@ export class RaftState {
       ...entries,
     ]);
     this.#noteMembers();
-    // A leader's lease may rest on this node's silence; it does not remember whether it promised any (thesis §6.4.1).
+    // A leader's lease may depend on this node not voting, and a restarted node does not remember whether it made that
+    // promise. So with leases, it acts as if it had just heard from a leader (thesis §6.4.1).
     this.#ticksSinceLeader = config.leaseMs === null ? Number.POSITIVE_INFINITY : 0;
     this.durability = new Durability(this.log.last.index);
     this.timer = new ElectionTimer(config.seed);
@@ -198,9 +202,10 @@ export class RaftState {
   }
 
   /**
-   * Whether this node lacks nothing that it may have acknowledged. One that lost entries of terms up to some term must let
-   * others elect a leader of a later one: that leader holds whatever was committed with this node's help (leader completeness,
-   * Raft §5.4.3), and so does any node that holds the first entry of the leader's term (log matching, §5.3).
+   * Whether this node still has every entry that it may have acknowledged. A node that lost entries up to some term
+   * must let the other nodes elect a leader of a later term. That leader holds everything that was committed with this
+   * node's help (leader completeness, Raft §5.4.3). So does any node that holds the first entry of that leader's term
+   * (log matching, §5.3).
    */
   get #isWhole(): boolean {
     return this.#lost === null;
@@ -228,7 +233,7 @@ export class RaftState {
     return this.configurationIndex > this.commit && previous !== null && isVoter(previous, this.id);
   }
 
-  /** Puts new entries at the end of the log and on their way to the disk. */
+  /** Appends entries to the log, and starts writing them to disk. */
   appendToLog(entries: readonly Entry[]): void {
     this.log.append(entries);
     this.#regain();
@@ -236,7 +241,7 @@ export class RaftState {
     if (this.#configurations.append(entries)) this.#announceConfiguration();
   }
 
-  /** Removes what a leader's log does not hold. */
+  /** Removes the entries from `from` on, which conflict with the leader's log. */
   truncateLog(from: LogIndex): void {
     invariant(from > this.knownCommit, `entry ${from} is committed, it cannot be removed`);
     const through = this.log.last.index;
@@ -246,7 +251,7 @@ export class RaftState {
     if (this.#configurations.truncateFrom(from)) this.#announceConfiguration();
   }
 
-  /** Puts a snapshot in the place of the log. */
+  /** Replaces the log with a snapshot. */
   resetLog(meta: SnapshotMeta): void {
     this.log.reset(meta);
     this.#regain();
@@ -257,7 +262,10 @@ export class RaftState {
     this.#announceConfiguration();
   }
 
-  /** Keeps the log in memory within its budget: what is committed and durable is handed over, and can be read again. */
+  /**
+   * Keeps the log's memory within its budget. Entries that are committed and durable may be evicted, because they have
+   * been handed over to be applied, and can be read again from the store.
+   */
   relieveLog(): void {
     const through = Math.min(this.commit, this.durability.index);
     this.log.relieve(logIndex(through), this.config.maxLogMemoryBytes);
@@ -312,7 +320,9 @@ export class RaftState {
     if (changed) this.out.push({ type: 'role', role: next.role, term: this.term, leader });
   }
 
-  /** The node that was asked is not the leader of this term, or the leader is unknown. */
+  /**
+   * Fails the forwarded requests, because the node that received them is no longer known to be the leader of this term.
+   */
   #abandonRequests(): void {
     const { hadReads, proposals } = this.requests.clear();
     if (hadReads) this.out.push({ type: 'reads-refused', id: Number.MAX_SAFE_INTEGER, leader: this.leader });
@@ -324,12 +334,15 @@ export class RaftState {
     return this.current.role === 'leader' || this.#ticksSinceLeader < this.patience.silenceTicks;
   }
 
-  /** Whether a leader was waited for long enough, by this node's draw. */
+  /** Whether this node's randomized election timeout has expired. */
   get isTimeToCampaign(): boolean {
     return this.timer.isOver(this.patience.campaignTicks);
   }
 
-  /** How much of its wait for a leader is over: 0 after a sign of life, 1 when it stands for election. A leader does not wait. */
+  /**
+   * The fraction of the election timeout that has passed. It is 0 just after hearing from the leader, and 1 when the
+   * node stands for election. On a leader it is always 0.
+   */
   get impatience(): number {
     return this.current.role === 'leader' ? 0 : this.timer.passed(this.patience.campaignTicks);
   }
@@ -339,7 +352,7 @@ export class RaftState {
     this.patience.foundLeader();
   }
 
-  /** Messages to `peer` are lost. */
+  /** Records that messages to `peer` are being lost. */
   lostPeer(peer: NodeId): void {
     if (peer === this.leader) this.patience.lostLeader();
   }
@@ -354,7 +367,7 @@ export class RaftState {
     this.timer.elapsed++;
   }
 
-  /** What the log holds beyond what is committed. */
+  /** The entries after the commit index. */
   get uncommitted(): readonly Entry[] {
     return this.log.slice(this.commit + 1, this.log.last.index, Number.POSITIVE_INFINITY);
   }

@@ -5,7 +5,7 @@ import { TermRuns } from './term-runs.ts';
 import { logIndex, term } from './types.ts';
 
 describe('TermRuns', () => {
-  it('says what a list of all terms says, after random changes', () => {
+  it('agrees with a plain list of terms after random changes', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = new SeededRandom(seed);
       const runs = new TermRuns();

@@ -2,7 +2,7 @@ import type { LogIndex, OmittedEntries, Term, TermRun } from './types.ts';
 
 /** The terms of consecutive entries. Terms never decrease along a log (Raft §5.3), so a few runs describe them all. */
 export class TermRuns {
-  /** Ascending; each reaches to just before the next one. */
+  /** In ascending order. Each run ends just before the next run begins. */
   #runs: TermRun[];
   #last: number;
 
@@ -22,7 +22,7 @@ export class TermRuns {
     this.#last = index;
   }
 
-  /** The term at `index`; undefined where it is not among them. */
+  /** The term at `index`; undefined if the runs do not cover that index. */
   at(index: number): Term | undefined {
     return index > this.#last ? undefined : this.#runs[this.#runOf(index)]?.term;
   }

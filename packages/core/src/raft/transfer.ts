@@ -4,7 +4,10 @@ import { isActive, replicate } from './replication.ts';
 import type { RaftState } from './state.ts';
 import { logIndex, type NodeId } from './types.ts';
 
-/** Begins to hand leadership over (thesis §3.10): no new proposals, bring `to` up to date, make it campaign. */
+/**
+ * Begins a leadership transfer (thesis §3.10). The leader refuses new proposals, brings `to` up to date, and then asks
+ * it to campaign.
+ */
 export function transfer(state: RaftState, leadership: Leadership, to: NodeId): void {
   if (leadership.transfer?.to === to) return;
   if (leadership.transfer !== null) endTransfer(state, leadership);
@@ -35,7 +38,8 @@ export function continueTransfer(
 }
 
 function askToCampaign(state: RaftState, leadership: Leadership, peer: NodeId, progress: Progress): void {
-  // The election this leads to does not wait for an election timeout, and may come as late as the message does.
+  // The lease ends, because the resulting election does not wait for an election timeout. It can start whenever the
+  // message arrives, however late.
   leadership.lease?.fence();
   const index = logIndex(progress.match);
   const last = { index, term: state.log.termAt(index) ?? state.term };
@@ -53,7 +57,7 @@ export function endTransfer(state: RaftState, leadership: Leadership): void {
   state.out.push({ type: 'transfer-ended' });
 }
 
-/** Makes the most advanced voter that answers campaign, and does not wait for it. */
+/** Asks the most up-to-date responsive voter to campaign, without waiting for the result. */
 export function handOver(state: RaftState, leadership: Leadership): void {
   // A peer that does not hold the newest configuration may not know that it is a voter.
   const heirs = [...leadership.progress].filter(

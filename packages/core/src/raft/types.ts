@@ -1,9 +1,12 @@
 declare const brand: unique symbol;
 
-/** A period with at most one leader (Raft §5.1). Whole, 0 before the first election, never decreases. */
+/**
+ * A period with at most one leader (Raft §5.1). A term is a whole number that is 0 before the first election and never
+ * decreases.
+ */
 export type Term = number & { readonly [brand]: 'Term' };
 
-/** A position in the replicated log. Whole; the first entry has index 1, 0 means "before the log". */
+/** A position in the replicated log, as a whole number. The first entry has index 1, and 0 means "before the log". */
 export type LogIndex = number & { readonly [brand]: 'LogIndex' };
 
 /** The name of a node, unique within its cluster. */
@@ -40,7 +43,10 @@ export interface LogPosition {
   readonly term: Term;
 }
 
-/** Consecutive entries of one term: from `first` to just before the next run's first, or to the end. */
+/**
+ * Consecutive entries of one term. The run starts at `first`, and ends just before the next run or at the end of the
+ * log.
+ */
 export interface TermRun {
   readonly first: LogIndex;
   readonly term: Term;
@@ -51,7 +57,10 @@ export interface OmittedEntries {
   readonly through: LogIndex;
   /** In ascending order. The first run begins at the entry after the base. */
   readonly terms: readonly TermRun[];
-  /** Those of the entries that hold a configuration. Without this list, a node loads all entries after its snapshot at once. */
+  /**
+   * The omitted entries that hold a configuration. Without this list, a node loads all entries after its snapshot at
+   * once.
+   */
   readonly configurations?: readonly Entry[];
 }
 
@@ -59,7 +68,7 @@ export interface OmittedEntries {
 export interface LostEntries {
   /** Entries that the node acknowledged in this and earlier terms may be missing at the end of its log. */
   readonly term: Term;
-  /** Where its log ended, or null where that is unknown. */
+  /** The position at which the node's log ended before the damage; null if that is unknown. */
   readonly last: LogPosition | null;
 }
 
@@ -82,20 +91,23 @@ export interface HardState {
   readonly votedFor: NodeId | null;
 }
 
-/** Who takes part: `voters` decide, `learners` only receive the log (thesis §4.2.1). No node is in both. */
+/**
+ * The members of a cluster. `voters` take part in elections and commits, and `learners` only receive the log (thesis
+ * §4.2.1). No node is in both lists.
+ */
 export interface Membership {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
 }
 
 /**
- * The members of a cluster, and where it stands on the way to others (thesis §4.3). It is in effect from the moment
- * its entry is in the log.
+ * The members of a cluster, and the stage of any membership change in progress (thesis §4.3). A configuration is in
+ * effect from the moment its entry is in the log.
  *
- * - At rest: `outgoing` is empty and `target` null.
- * - Waiting: `target` is what was asked for; its new voters are learners until they have caught up.
- * - Joint: decisions take a majority of `voters` and a majority of `outgoing`, the outgoing voters. A learner
- *   may still be among `outgoing`: it stops voting when the joint configuration is left.
+ * - At rest: `outgoing` is empty and `target` is null.
+ * - Waiting: `target` is the requested membership. Its new voters are learners until they have caught up.
+ * - Joint: decisions need a majority of `voters` and a majority of `outgoing`, the outgoing voters. A learner may still
+ *   be among `outgoing`, and stops voting when the joint configuration ends.
  */
 export interface Configuration extends Membership {
   readonly outgoing: readonly NodeId[];
@@ -109,7 +121,10 @@ export interface Configuration extends Membership {
 
 /** Describes a snapshot, which holds the state after applying every entry up to and including this position. */
 export interface SnapshotMeta extends LogPosition {
-  /** Names these very bytes: two nodes' snapshots of one position need not be the same bytes. See {@link isSnapshotId}. */
+  /**
+   * Identifies the exact bytes of the snapshot. Two nodes' snapshots of the same position need not have the same bytes.
+   * See {@link isSnapshotId}.
+   */
   readonly id: string;
   /** The configuration in effect at this position. */
   readonly configuration: Configuration;

@@ -18,14 +18,20 @@ export interface RaftView {
   readonly term: Term;
   readonly votedFor: NodeId | null;
   readonly leader: NodeId | null;
-  /** How much of its wait for a leader is over: 0 after a sign of life, 1 when it stands for election. */
+  /**
+   * The fraction of the election timeout that has passed. It is 0 just after hearing from the leader, and 1 when the
+   * node stands for election.
+   */
   readonly impatience: number;
   readonly commit: LogIndex;
   readonly last: LogIndex;
   readonly firstStored: LogIndex;
   readonly durable: LogIndex;
   readonly snapshot: LogIndex;
-  /** Set while entries are missing that this node lost to damage: it follows, but does not campaign. */
+  /**
+   * Set while this node is missing entries that it lost to disk damage. Such a node follows a leader, but does not
+   * campaign.
+   */
   readonly lost: LostEntries | null;
   /** The configuration in effect, whether committed or not, and its index in the log. */
   readonly configuration: Configuration;
@@ -50,7 +56,7 @@ export interface PeerView {
   readonly recentlyActive: boolean;
 }
 
-/** Looks at a node. */
+/** Builds the external view of a node's state. */
 export function viewOf(state: RaftState): RaftView {
   const leadership = state.current.role === 'leader' ? state.current : null;
   return {

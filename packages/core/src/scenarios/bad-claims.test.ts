@@ -54,7 +54,7 @@ describe('a claim about what is committed', () => {
       { previous: { index: 3, term: 2 }, entries: [] },
       { previous: { index: 2, term: 2 }, entries: [entry(3, 2), entry(4, 2)] },
     ];
-    // A claim in a newer term brings that term; after it, nothing changes any more.
+    // The first message of a newer term makes n2 adopt that term. The claims that follow must change nothing.
     hearRaw(cluster, 'n2', 'n3', { type: 'heartbeat-request', term: 2, commit: 0, round: 0 });
     flush(cluster, 'n2');
     const before = picture(cluster, 'n2');

@@ -22,12 +22,12 @@ export const entry = (index: number, term: number): object => ({
 
 const LOG = { n1: diskOf([1, 2, 2], 8), n2: diskOf([1, 2, 2], 8), n3: diskOf([1, 2, 2], 8) };
 
-/** n1 has a role, in term 8 or 9, and a log of three entries. */
+/** A cluster in which n1 has the given role, is in term 8 or 9, and has a log of three entries. */
 export function n1As(role: Role): ScriptedCluster {
   return withN1As(role, { disks: LOG });
 }
 
-/** Says `message` to n1, which must ignore it for `reason` and be what it was. */
+/** Sends `message` to n1, and expects n1 to ignore it for `reason` and to remain unchanged. */
 export function expectIgnored(
   cluster: ScriptedCluster,
   message: Raw,
@@ -40,7 +40,7 @@ export function expectIgnored(
   expect(picture(cluster, 'n1'), JSON.stringify(message)).toEqual(before);
 }
 
-/** Whatever it was before, the node takes part as if nothing had been. */
+/** Expects n1 to keep working normally, whatever its role was before. */
 export function expectGoesOn(cluster: ScriptedCluster): void {
   if (cluster.node('n1').view.role !== 'leader') {
     forgetLeader(cluster, 'n2', 'n3');

@@ -7,7 +7,7 @@ import type { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import { change, flush, hold, only, release } from '../testing/internal/scripting.ts';
 import { beat, ledByN1 } from '../testing/internal/stage.ts';
 
-/** Three voters, a learner n4, and n5 that waits. */
+/** Three voters, a learner n4, and a node n5 that waits to be added. */
 function cluster(): ScriptedCluster {
   return ledByN1({ size: 3, learners: 1, spares: 1 });
 }
@@ -34,7 +34,7 @@ function expectGoesOn(of: ScriptedCluster): void {
   expect(of.node('n1').view.configuration).toMatchObject({ voters: ['n1', 'n2', 'n3', 'n5'], outgoing: [] });
 }
 
-describe('a change of the members that makes no sense', () => {
+describe('an invalid membership change', () => {
   const SENSELESS: readonly (readonly [changes: string, message: string])[] = [
     ['', 'expected at least one change'],
     ['+n5 +n5', 'n5 is named twice'],
@@ -111,7 +111,7 @@ describe('a change of the members that makes no sense', () => {
   });
 });
 
-describe('a change of the members at the wrong moment', () => {
+describe('a membership change at the wrong moment', () => {
   it('is refused by who does not lead', () => {
     const of = cluster();
     expectRefused(of, 'n2', () => change(of, 'n2', '-n3'), 'not_leader');

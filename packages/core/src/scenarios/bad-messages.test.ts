@@ -80,7 +80,7 @@ describe('a message that contradicts itself', () => {
     expectGoesOn(cluster);
   });
 
-  it('is the only kind that is refused so: the samples themselves are heard', () => {
+  it('is the only kind that is refused as impossible: the valid samples are not', () => {
     for (const message of samples()) {
       const effects = hearRaw(n1As('follower'), 'n1', 'n2', message);
       expect(
@@ -96,7 +96,7 @@ describe('a message that contradicts itself', () => {
   });
 });
 
-describe('a message from a stranger', () => {
+describe('a message from a node that is not a member', () => {
   const FROM_MEMBERS = [
     'append-accepted',
     'append-rejected',
@@ -121,7 +121,7 @@ describe('a message from a stranger', () => {
     }
   });
 
-  it('is no vote', () => {
+  it('does not count as a vote', () => {
     for (const [role, type] of [
       ['candidate', 'vote-response'],
       ['pre-candidate', 'pre-vote-response'],

@@ -10,7 +10,7 @@ import { act } from './nonsense-said.test.support.ts';
 const RUNS = Number(process.env['SEAWORTHY_RUNS'] ?? 40);
 const LOG = diskOf([1, 1, 2, 4, 4], 4);
 
-/** n1 as it may be when a peer begins to talk nonsense to it. */
+/** The states that n1 may be in when a peer starts sending it arbitrary messages. */
 const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
   ...Object.fromEntries(ROLES.map((role) => [role, () => withN1As(role, { disks: { n1: LOG } })])),
   'follower of a leader': () => {
@@ -54,7 +54,7 @@ const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
   'node that waits to be added': () => new ScriptedCluster({ size: 0, spares: 1, limits: QUICK }),
 };
 
-describe('whatever is said to a node', () => {
+describe('whatever messages a node receives', () => {
   const seen = new Map<string, number>();
 
   it.each(Object.keys(SCENES))('it does not throw, and what is committed stays: a %s', (scene) => {

@@ -97,7 +97,7 @@ describe('a proposal beyond a limit', () => {
   });
 });
 
-describe('a proposal that is passed on', () => {
+describe('a forwarded proposal', () => {
   it('is taken once, however often and however late it comes', () => {
     const cluster = ledByN1();
     const request = (id: number): ReturnType<typeof hearRaw> =>

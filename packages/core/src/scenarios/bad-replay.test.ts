@@ -6,7 +6,10 @@ import { change, forgetLeader, stabilizeWithout } from '../testing/internal/scri
 import { SeededRandom } from '../system/seeded-random.ts';
 import { beat, QUICK } from '../testing/internal/stage.ts';
 
-/** Everything that was ever sent in a run with elections, a divergent log, a snapshot and changes of the members. */
+/**
+ * Runs a cluster through elections, a divergent log, a snapshot and membership changes, and returns every message that
+ * was sent.
+ */
 function eventful(): { cluster: ScriptedCluster; sent: Envelope[] } {
   const cluster = new ScriptedCluster({
     size: 3,
@@ -79,7 +82,7 @@ describe('a whole run’s messages, replayed in any order after every node was r
       const random = new SeededRandom(seed);
       for (const { id } of cluster.nodes) cluster.crash(id);
       for (const { id } of cluster.nodes) cluster.restart(id);
-      // The scripted cluster checks Raft's properties after each of these.
+      // The scripted cluster checks Raft's properties after each of these steps.
       for (let count = 0; count < 2 * sent.length; count++) {
         cluster.network.push(random.pick(sent));
         cluster.deliver(cluster.network.length - 1);

@@ -122,7 +122,7 @@ describe('what is committed', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     change(cluster, 'n1', '-n1');
-    // The joint configuration commits, and the one without n1 is on n1's disk alone.
+    // The joint configuration commits, but the final configuration without n1 is only on n1's disk.
     cluster.stabilize(
       ({ message }) => message.type !== 'append-request' || message.entries.every(({ index }) => index < 3),
     );
@@ -163,13 +163,13 @@ describe('what is durable', () => {
     cluster.propose('n1', 'x');
     deliver(cluster, { to: 'n2', type: 'append-request' });
     expect(cluster.network.filter(fits({ from: 'n2', type: 'append-accepted' }))).toEqual([]);
-    // The leader has it on its disk, the follower not yet.
+    // The entry is durable on the leader, but not yet on the follower.
     cluster.completeWrite('n1');
     expect(cluster.node('n1').view.commit).toBe(1);
     flush(cluster, 'n2');
     deliver(cluster, { from: 'n2', type: 'append-accepted' });
     expect(cluster.node('n1').view.commit).toBe(2);
-    // The other way round.
+    // Now the entry is durable on the follower, but not yet on the leader.
     cluster.propose('n1', 'y');
     deliver(cluster, { to: 'n2', type: 'append-request' });
     flush(cluster, 'n2');
@@ -232,7 +232,7 @@ describe('what is durable', () => {
     cluster.drop(fits({ to: 'n3' }));
     cluster.stabilize();
     expect(cluster.node('n2').view).toMatchObject({ last: 6, durable: 6, commit: 4 });
-    // Beyond its commit index: what an append says must then be looked at entry by entry.
+    // This append lies beyond n2's commit index, so n2 must compare it with its log entry by entry.
     const append: AppendRequest = {
       ...(early?.message as AppendRequest),
       previous: at(4, 1),

@@ -22,7 +22,7 @@ function voteRequest(ofTerm: number, lastIndex: number, lastTerm: number): VoteR
   return { type: 'vote-request', term: term(ofTerm), last: at(lastIndex, lastTerm), transfer: false };
 }
 
-/** What `name` answers to a vote request once its disk has everything. */
+/** The answer of `name` to a vote request, once all its writes are durable. */
 function answerTo(
   cluster: ScriptedCluster,
   name: string,
@@ -49,7 +49,7 @@ describe('votes', () => {
     expect(cluster.node('n3').view.role).toBe('candidate');
     cluster.crash('n2');
     cluster.restart('n2');
-    // Neither asked again nor after a restart does n2 take its knowledge of the term for a vote.
+    // n2 must not treat having learnt of the term as a vote, neither when it is asked again nor after a restart.
     expect(answerTo(cluster, 'n2', 'n3', voteRequest(9, 1, 1))).toBe(false);
     expect(answerTo(cluster, 'n2', 'n1', voteRequest(9, 2, 2))).toBe(true);
     // The entry that n1 and n2 hold survives.
@@ -63,7 +63,7 @@ describe('votes', () => {
   });
 
   it('openraft#1796: who refuses a pre-vote teaches its term, so that nodes with low terms and good logs get on', () => {
-    // n1 has seen many terms and lacks an entry; n2 has the entry and hears of nothing; n3 is down.
+    // n1 has a high term but lacks an entry. n2 has the entry but a low term. n3 is down.
     const disks = { n1: diskOf([1], 40), n2: diskOf([1, 2], 2), n3: diskOf([1, 2], 2) };
     const cluster = new ScriptedCluster({ size: 3, disks });
     cluster.crash('n3');
@@ -110,7 +110,8 @@ describe('votes', () => {
       cluster.restart('n2');
       const { term: found, votedFor } = cluster.node('n2').view;
       expect([found, votedFor]).toEqual(completed === 0 ? [1, 'n3'] : [5, 'n1']);
-      // The one it voted for in an earlier term, or in this one, but whose log is shorter than its own.
+      // Both n3, which got n2's vote in an earlier term, and n1, which got it in this term, are refused if their log is
+      // shorter than n2's.
       expect(answerTo(cluster, 'n2', 'n3', voteRequest(5, 2, 1))).toBe(false);
       expect(answerTo(cluster, 'n2', 'n1', voteRequest(5, 2, 1))).toBe(false);
       expect(answerTo(cluster, 'n2', 'n1', voteRequest(5, 3, 1))).toBe(true);
@@ -120,14 +121,14 @@ describe('votes', () => {
   it('NodeDB#161: nothing that a vote or an acknowledgement promises is said before the disk has it', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
-    // The request itself rests on the candidate's vote for itself.
+    // Even the vote request waits until the candidate's vote for itself is durable.
     expect(cluster.network).toEqual([]);
     flush(cluster, 'n1');
     deliver(cluster, { to: 'n2', type: 'vote-request' });
     expect(cluster.network.filter(fits({ from: 'n2' }))).toEqual([]);
     cluster.crash('n2');
     cluster.restart('n2');
-    // The vote was never given, so another candidate of the term may have it.
+    // The vote never became durable and was never sent, so n2 may vote for another candidate in this term.
     expect(cluster.node('n2').view).toMatchObject({ term: 0, votedFor: null });
     expect(answerTo(cluster, 'n2', 'n3', voteRequest(1, 0, 0))).toBe(true);
     expect(answerTo(cluster, 'n2', 'n1', voteRequest(1, 0, 0))).toBe(false);
@@ -142,7 +143,7 @@ describe('votes', () => {
     cluster.restart('n1');
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term: 1, votedFor: 'n1' });
     expect(answerTo(cluster, 'n1', 'n2', voteRequest(1, 0, 0))).toBe(false);
-    // And a vote for itself that never reached its disk is not counted.
+    // A candidate's vote for itself is not counted until it is durable.
     const other = new ScriptedCluster({ size: 3 });
     other.step('n1', { type: 'campaign' });
     hear(other, 'n1', 'n2', { type: 'vote-response', term: term(1), granted: true });
@@ -154,7 +155,7 @@ describe('votes', () => {
 
 describe('learners', () => {
   it('etcd campaign_learner_must_vote: a voter that believes itself a learner still votes', () => {
-    // n2 and n3 join n1 as voters; n3 has yet to hear that it is one when n1 is lost.
+    // n2 and n3 join n1 as voters. When n1 fails, n3 does not know yet that it is a voter.
     const cluster = new ScriptedCluster({ size: 1, spares: 2 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n2', '+n3');
@@ -187,7 +188,9 @@ describe('learners', () => {
 });
 
 describe('omission faults', () => {
-  /** Who can still talk to whom: both ways, and as pairs. */
+  /**
+   * Returns a function that tells whether two nodes can communicate. Each of the `pairs` is a link in both directions.
+   */
   function joined(pairs: readonly (readonly [string, string])[]): (from: string, to: string) => boolean {
     return (from, to) =>
       pairs.some(([a, b]) => (a === from && b === to) || (a === to && b === from)) || from === to;
@@ -203,7 +206,7 @@ describe('omission faults', () => {
   it('decentralizedthoughts 2020: a leader that keeps a single link gives way to the one node that reaches everybody', () => {
     const cluster = new ScriptedCluster({ size: 5, limits: { electionTicks: 10, heartbeatTicks: 2 } });
     cluster.elect('n4');
-    // Every node reaches n2 and no other: without check-quorum n2 follows n4 for ever, and refuses all the others.
+    // Every node can reach only n2. Without check-quorum, n2 would follow n4 forever and refuse all other candidates.
     const star = joined([
       ['n2', 'n1'],
       ['n2', 'n3'],
@@ -215,7 +218,8 @@ describe('omission faults', () => {
     const { term: settled } = cluster.node('n2').view;
     cluster.propose('n2', 'x');
     run(cluster, 200, star);
-    // And stays: without pre-votes the others, which hear each other no more than before, would depose it again and again.
+    // n2 remains the leader. Without pre-votes, the other nodes, which still cannot reach each other, would depose it
+    // again and again.
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: settled, commit: 3 });
   });
 

@@ -19,7 +19,7 @@ import {
 } from '../testing/internal/scripting.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 
-/** Nothing that stands in the log behind `index` reaches any node. */
+/** Delivers all messages, except appends that contain entries after `index`. */
 function stabilizeUpTo(cluster: ScriptedCluster, index: number): void {
   cluster.stabilize(
     ({ message }) =>
@@ -27,13 +27,14 @@ function stabilizeUpTo(cluster: ScriptedCluster, index: number): void {
   );
 }
 
-describe('changes that meet', () => {
+describe('overlapping membership changes', () => {
   it('hydro#3192: two removals begun by leaders that take turns never commit apart, whatever is lost on the way', () => {
     let [removals, leaders] = [0, 0];
     for (let seed = 1; seed <= 120; seed++) {
       const random = new SeededRandom(seed);
       const cluster = new ScriptedCluster({ size: 4, seed });
-      // The network falls in halves, most of the time: a leader reaches its neighbour, no node, or all.
+      // Most of the time the network is split in two, so that a leader reaches only its partner. Otherwise it reaches
+      // either no node or all nodes.
       const pairs = random.pick([
         ['n1 n2', 'n3 n4'],
         ['n1 n3', 'n2 n4'],
@@ -70,7 +71,8 @@ describe('changes that meet', () => {
         stabilizeAmong(cluster, ...reach(id).split(' '));
       }
     }
-    // Raft's properties were checked after every step; what is left to show is that there was something to check.
+    // Raft's properties were checked after every step. These assertions show that the runs had enough elections and
+    // removals to be meaningful.
     expect(leaders).toBeGreaterThan(60);
     expect(removals).toBeGreaterThan(130);
   });
@@ -86,7 +88,8 @@ describe('changes that meet', () => {
       stabilizeUpTo(cluster, allowed);
       cluster.tick('n1', 5);
     }
-    // n4 and n5, which may know of nothing, are no majority of anything that is in effect anywhere.
+    // n4 and n5 may not know of the removals, but they are not a majority of any configuration that is in effect on any
+    // node.
     forgetLeader(cluster, 'n4', 'n5');
     for (let attempt = 0; attempt < 3; attempt++) {
       cluster.step('n4', { type: 'campaign' });
@@ -163,7 +166,8 @@ describe('leaders and members that leave', () => {
     change(cluster, 'n1', '~n1', '+n4');
     stabilizeUpTo(cluster, 3);
     const { commit, role, configuration: current } = cluster.node('n1').view;
-    // The joint configuration is committed, n1 is a voter of its old half only; it goes on, and takes proposals.
+    // The joint configuration is committed, and n1 is only an outgoing voter. It continues to lead, and accepts
+    // proposals.
     expect([commit, role, current.learners]).toEqual([3, 'leader', names('n1')]);
     expect(only(cluster.propose('n1', 'x'), 'proposed')).toHaveLength(1);
     cluster.stabilize();
@@ -182,7 +186,7 @@ describe('leaders and members that leave', () => {
     const cluster = new ScriptedCluster({ size: 1, learners: 1 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n2');
-    // n2 has caught up; the joint configuration, in which it votes, is on n1 alone.
+    // n2 has caught up. The joint configuration, in which n2 is a voter, is only in n1's log.
     stabilizeUpTo(cluster, 2);
     const { last, configuration: current } = cluster.node('n1').view;
     expect([last, current.voters]).toEqual([3, names('n1', 'n2')]);
@@ -208,7 +212,7 @@ describe('leaders and members that leave', () => {
     const limits = { keepEntries: 0, keepEntriesForSlow: 0 };
     const cluster = new ScriptedCluster({ size: 3, spares: 1, limits });
     cluster.elect('n1');
-    // n3 believes itself on the way out by a configuration that only it and n1 ever held.
+    // n3 believes that it is being removed, because of a configuration that only n3 and n1 ever held.
     change(cluster, 'n1', '-n3');
     deliver(cluster, { to: 'n3', type: 'append-request' });
     flush(cluster, 'n3');
@@ -314,7 +318,7 @@ describe('transfers that end', () => {
       expect(cluster.node('n1').view.transferTo).toBeNull();
     }
     expect(only(cluster.propose('n1', 'x'), 'proposed')).toHaveLength(1);
-    // And one that is under way keeps the members as they are.
+    // While a transfer is in progress, membership changes are refused.
     cluster.stabilize();
     cluster.propose('n1', 'y');
     cluster.step('n1', { type: 'transfer', to: nodeId('n2') });

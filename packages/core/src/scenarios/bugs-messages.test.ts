@@ -50,7 +50,7 @@ describe('openraft: late messages', () => {
     cluster.propose('n3', 'kept');
     stabilizeAmong(cluster, 'n1', 'n3');
     expect(cluster.node('n1').view).toMatchObject({ commit: 2, last: 3 });
-    // n1 leads again, in term 3; what n2 said to it in term 1 is void.
+    // n1 leads again, in term 3. The acknowledgement that n2 sent to it in term 1 must not count.
     forgetLeader(cluster, 'n1', 'n3');
     cluster.step('n1', { type: 'campaign' });
     stabilizeAmong(cluster, 'n1', 'n3');
@@ -72,7 +72,8 @@ describe('openraft: late messages', () => {
     hear(cluster, 'n1', 'n2', rejected(3, 0));
     expect(peer(cluster, 'n1', 'n2')).toMatchObject({ match: 4, next: 5, state: 'replicate' });
     expect(cluster.network).toEqual([]);
-    // One that could be true makes it ask again, and look no further back than what is known to be there.
+    // A plausible rejection makes the leader probe again, but not before the entries that the follower is known to
+    // hold.
     cluster.propose('n1', 'd');
     cluster.drop();
     hear(cluster, 'n1', 'n2', rejected(5, 0));
@@ -94,7 +95,7 @@ describe('openraft: late messages', () => {
     cluster.tick('n1', 5);
     deliver(cluster, { to: 'n3', type: 'heartbeat-request' });
     expect(cluster.node('n3').view).toMatchObject({ term: 2, commit: 0, last: 3, leader: 'n1' });
-    // A leader that is mistaken about n3 is not followed.
+    // n3 ignores a heartbeat whose commit index is beyond the end of n3's log.
     const beyond = { type: 'heartbeat-request', term: term(2), commit: logIndex(4), round: 0 } as const;
     const effects = hear(cluster, 'n3', 'n1', beyond);
     expect(only(effects, 'ignored')).toEqual([{ type: 'ignored', from: 'n1', reason: 'beyond_log' }]);
@@ -134,7 +135,7 @@ describe('openraft: late messages', () => {
     expect(cluster.node('n1').view).toEqual(before);
     for (const { from, message } of grants) hear(cluster, 'n2', from, { ...message, term: term(2) });
     expect(cluster.node('n2').view).toMatchObject({ role: 'follower', term: 1, leader: 'n1' });
-    // Asked about term 3, in term 2: grants for term 2 do not elect any node.
+    // n3 is in term 2 and asks for pre-votes for term 3. Pre-votes that were granted for term 2 must not count.
     hear(cluster, 'n3', 'n1', { type: 'vote-response', term: term(2), granted: false });
     forgetLeader(cluster, 'n3');
     expect(cluster.node('n3').view).toMatchObject({ role: 'pre-candidate', term: 2 });
@@ -151,7 +152,7 @@ describe('etcd: late and lost messages', () => {
     deliver(cluster, { to: 'n2', type: 'append-request' });
     expect(cluster.node('n2').pendingWrites).toBe(1);
     cluster.drop();
-    // n3 leads term 2 and replaces entry 2 on n2, whose first write of it is still under way.
+    // n3 leads term 2 and replaces entry 2 on n2, while n2 is still writing the old entry 2.
     forgetLeader(cluster, 'n1', 'n2', 'n3');
     cluster.step('n1', { type: 'step-down' });
     forgetLeader(cluster, 'n1');

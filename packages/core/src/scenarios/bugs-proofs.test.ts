@@ -37,7 +37,8 @@ describe('what proofs found in etcd-io/raft', () => {
     expect(cluster.network.filter(fits({ type: 'vote-request' }))).toEqual([]);
     cluster.crash('n3');
     cluster.restart('n3');
-    // The same term once more, with a shorter log: no vote for the longer one is on its way.
+    // n3 campaigns for the same term again, now with a shorter log. No vote that was granted for its longer log is in
+    // flight.
     cluster.step('n3', { type: 'campaign' });
     stabilizeWithout(cluster, 'n1');
     expect(cluster.node('n3').view).toMatchObject({ role: 'candidate', term: 2, last: 1 });
@@ -59,7 +60,7 @@ describe('what proofs found in etcd-io/raft', () => {
     cluster.restart('n2');
     const all = configuration(names('n1', 'n2', 'n3', 'n4', 'n5'));
     expect(cluster.node('n2').view).toMatchObject({ commit: 0, configuration: all });
-    // With n3 it would be a majority of the three that it began with.
+    // Together with n3, n2 would be a majority of the three original voters.
     forgetLeader(cluster, 'n3');
     cluster.step('n2', { type: 'campaign' });
     stabilizeAmong(cluster, 'n2', 'n3');
@@ -119,7 +120,7 @@ describe('what proofs found in hashicorp/raft', () => {
     const cluster = new RunningCluster(1);
     await cluster.start();
     const { node, machine } = await cluster.leader();
-    // More than is applied in one turn; the first answer stops the node.
+    // These are more commands than the node applies in one turn. The callback of the first command stops the node.
     const texts = Array.from({ length: 3_000 }, (_, place) => `${place} `);
     let stopped: Promise<void> | undefined;
     for (const text of texts)

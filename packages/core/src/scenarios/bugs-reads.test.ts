@@ -30,7 +30,7 @@ function ledByN1(limits = {}): ScriptedCluster {
   return cluster;
 }
 
-/** n2 takes over from n1, which hears nothing of it, and commits a command. */
+/** n2 takes over from n1 without n1 noticing, and commits a command. */
 function replaceN1(cluster: ScriptedCluster): void {
   forgetLeader(cluster, 'n2', 'n3');
   cluster.step('n2', { type: 'campaign' });
@@ -52,7 +52,7 @@ describe('etcd: confirmations of reads', () => {
     cluster.drop();
     release(cluster, late);
     cluster.deliver();
-    // The first read was asked for before anything was written elsewhere; the second one after.
+    // The first read began before the new leader wrote anything, and the second read began afterwards.
     expect(cluster.node('n1').reads).toEqual([{ id: 1, index: 1 }]);
     cluster.tick('n1', 25);
     expect(cluster.node('n1').reads).toHaveLength(1);
@@ -78,7 +78,8 @@ describe('etcd: confirmations of reads', () => {
     const { term } = first;
     const stale = { type: 'read-response', term, incarnation: first.incarnation, index: 1 } as const;
     receiveAtN2(cluster, { ...stale, id: first.id });
-    // Read 8 began before the first request, so its answer counts: from a distant leader, each comes after a retry.
+    // Read 8 began before the first request was sent, so the answer to that request still counts. With a distant
+    // leader, every answer arrives only after a retry.
     expect(cluster.node('n2').reads.splice(0)).toEqual([{ id: 8, index: 1 }]);
     ask(cluster, 'n2', 9);
     const third = requestOf(cluster);
@@ -134,7 +135,7 @@ describe('etcd: confirmations of reads', () => {
     cluster.step('n2', { type: 'campaign' });
     stabilizeWithoutAppends(cluster);
     const { view } = cluster.node('n2');
-    // `x` was acknowledged to its client, and the new leader does not know it yet.
+    // `x` was acknowledged to its client, but the new leader does not know yet that `x` is committed.
     expect(view).toMatchObject({ role: 'leader', commit: 1, last: 3 });
     cluster.tick('n2', 5);
     stabilizeWithoutAppends(cluster);
@@ -164,7 +165,7 @@ function stabilizeWithoutAppends(cluster: ScriptedCluster): void {
   cluster.stabilize(({ message }) => message.type !== 'append-request');
 }
 
-describe('others: confirmations of reads', () => {
+describe('other implementations: confirmations of reads', () => {
   it('TiKV#7971, #10347: reads that share a confirmation keep an index each, none from before it was asked for', () => {
     const cluster = ledByN1();
     ask(cluster, 'n1', 1);
@@ -257,7 +258,8 @@ describe('others: confirmations of reads', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 2 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n4', '+n5', '-n2', '-n3');
-    // The joint configuration is in effect from its place in the leader's log on; no other node has heard of it.
+    // The joint configuration is in effect on the leader as soon as it is in the leader's log. No other node has
+    // received it.
     cluster.stabilize(
       ({ message }) => message.type !== 'append-request' || message.entries.every(({ index }) => index < 3),
     );
@@ -275,7 +277,7 @@ describe('others: confirmations of reads', () => {
   });
 });
 
-/** Three nodes, n1 leads and holds a lease that was begun at 100 and confirmed by every peer. */
+/** Three nodes. n1 leads, and holds a lease that began at time 100 and was confirmed by every peer. */
 function withLease(): ScriptedCluster {
   const limits = { electionTicks: 10, heartbeatTicks: 1, leaseMs: 8 };
   const cluster = new ScriptedCluster({ size: 3, limits });

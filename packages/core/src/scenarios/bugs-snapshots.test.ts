@@ -41,7 +41,7 @@ describe('snapshots for followers', () => {
       match: 3,
       state: 'replicate',
     });
-    // Nor does a leader that has just restarted from its snapshot alone.
+    // The same works for a leader that has just restarted from nothing but its snapshot.
     cluster.crash('n3');
     cluster.crash('n1');
     cluster.restart('n1');
@@ -157,7 +157,7 @@ describe('restarts', () => {
     cluster.stabilize(({ message }) => message.type !== 'append-request');
     cluster.step('n2', { type: 'read', id: 2 });
     cluster.tick('n2', 5);
-    // Heartbeats are answered, and tell nothing of what was committed before.
+    // Heartbeats are answered, but they reveal nothing about which entries were committed before the restart.
     deliver(cluster, { to: 'n3', type: 'heartbeat-request' });
     deliver(cluster, { from: 'n3', type: 'heartbeat-response' });
     expect([cluster.node('n2').view.commit, cluster.node('n2').reads]).toEqual([0, []]);
@@ -189,7 +189,7 @@ describe('restarts', () => {
   });
 });
 
-/** A store whose next snapshot of the node's own waits to be let through. */
+/** A store that delays writing the node's own snapshots until `gate` resolves. */
 class GatedStore extends MemorySnapshotStore {
   gate: Promise<void> | null = null;
 

@@ -13,7 +13,10 @@ import {
 import type { Restored } from '../raft/state.ts';
 import { logIndex, nodeId, term, type LogPosition } from '../raft/types.ts';
 
-/** Three nodes; n3 acknowledged two entries in term 2, lost the second, and goes on in term 3. It may know where it ended. */
+/**
+ * Three nodes. n3 acknowledged two entries in term 2, lost the second entry, and continues in term 3. `last` is the
+ * former end of its log, if n3 knows it.
+ */
 function damaged(last: LogPosition | null = null): ScriptedCluster {
   const disks = {
     n1: diskOf([1, 2], 2),
@@ -32,7 +35,7 @@ function answer(cluster: ScriptedCluster, type: 'vote-request' | 'pre-vote-reque
 }
 
 describe('a node that lost entries it had acknowledged', () => {
-  it('grants neither a pre-vote nor a vote, to whomever', () => {
+  it('grants neither a pre-vote nor a vote to any candidate', () => {
     const cluster = damaged();
     expect(answer(cluster, 'pre-vote-request', 4)).toMatchObject({
       message: { granted: false },
@@ -42,7 +45,7 @@ describe('a node that lost entries it had acknowledged', () => {
     });
   });
 
-  it('grants both to who holds what it held, where it knows how far that reached', () => {
+  it('grants a pre-vote and a vote to a candidate that has all its former entries, if it knows where its log ended', () => {
     const refused = damaged(at(2, 2));
     expect(answer(refused, 'pre-vote-request', 4)).toMatchObject({ message: { granted: false } });
     expect(answer(refused, 'vote-request', 4)).toMatchObject({ message: { granted: false, term: 4 } });
@@ -54,7 +57,7 @@ describe('a node that lost entries it had acknowledged', () => {
     expect(termsOf(cluster, 'n3').slice(0, 2)).toEqual([1, 2]);
   });
 
-  it('does not campaign: not when it hears nobody, not when it is asked to', () => {
+  it('does not campaign, neither after a timeout nor on request', () => {
     const cluster = damaged();
     cluster.tick('n3', 1000);
     cluster.step('n3', { type: 'campaign' });
@@ -69,7 +72,7 @@ describe('a node that lost entries it had acknowledged', () => {
     });
   });
 
-  it('does not let a node be elected that lacks what it had acknowledged', () => {
+  it('does not help to elect a node that lacks the acknowledged entries', () => {
     const cluster = damaged();
     const n1 = nodeId('n1');
     cluster.step('n2', { type: 'campaign' });
@@ -93,7 +96,7 @@ function clusterOf(...disks: readonly Restored[]): ScriptedCluster {
   return new ScriptedCluster({ size: 3, disks: Object.fromEntries(named) });
 }
 
-/** Lets time pass for these nodes, and delivers what they say to each other. */
+/** Lets time pass for the given nodes, and delivers only the messages between them. */
 function live(cluster: ScriptedCluster, ...alive: readonly string[]): void {
   const others = cluster.nodes.map(({ id }) => id).filter((id) => !alive.includes(id));
   for (let round = 0; round < 150; round++) {
@@ -104,8 +107,8 @@ function live(cluster: ScriptedCluster, ...alive: readonly string[]): void {
 
 const LOG = [1, 1, 2, 2, 2, 2, 3, 3, 3];
 
-describe('a cluster in which no node is whole', () => {
-  it('comes back, with every entry, where each is intact on one node', () => {
+describe('a cluster in which every node has a damaged log', () => {
+  it('recovers all entries if each entry is intact on at least one node', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4), damagedDiskOf(LOG, 5, 8), damagedDiskOf(LOG, 4, 8));
     live(cluster, 'n1', 'n2', 'n3');
     expect(cluster.leader?.view.lost).toBeNull();
@@ -116,14 +119,14 @@ describe('a cluster in which no node is whole', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(LOG.map((ofTerm, at) => `${ofTerm}/${at + 1}`));
   });
 
-  it('comes back as a majority, too, with the third node gone for good', () => {
+  it('also recovers with only a majority, when the third node is permanently gone', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4), damagedDiskOf(LOG, 5), damagedDiskOf(LOG, 6));
     live(cluster, 'n1', 'n2');
     expect(termsOf(cluster, 'n1').slice(0, LOG.length)).toEqual(LOG);
     expect(termsOf(cluster, 'n2').slice(0, LOG.length)).toEqual(LOG);
   });
 
-  it('waits while an entry is intact nowhere, and goes on when a node comes that has it', () => {
+  it('waits while an entry is intact on no reachable node, and continues when a node that has the entry returns', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4, 5), damagedDiskOf(LOG, 5, 6), diskOf(LOG, 3));
     live(cluster, 'n1', 'n2');
     expect(cluster.leader).toBeUndefined();
@@ -132,8 +135,8 @@ describe('a cluster in which no node is whole', () => {
     expect(termsOf(cluster, 'n2').slice(0, LOG.length)).toEqual(LOG);
   });
 
-  it('takes entries of the right term only', () => {
-    // What n2 holds at 4 and 5 was never committed; n1 held something else there.
+  it('repairs a log only with entries of the right term', () => {
+    // n2's entries at indexes 4 and 5 were never committed. n1 had different entries at those indexes.
     const cluster = clusterOf(damagedDiskOf([1, 1, 1, 2, 2, 2], 5), diskOf([1, 1, 1, 1, 1], 3));
     const refused = hear(cluster, 'n2', 'n1', {
       type: 'entries-request',
@@ -153,7 +156,7 @@ describe('a cluster in which no node is whole', () => {
     expect(termsOf(cluster, 'n1')).toEqual([1, 1, 1, 2]);
   });
 
-  it('takes entries from members only, and none while a leader lives', () => {
+  it('repairs a log only with entries from members, and not while there is a live leader', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4), diskOf(LOG, 3), diskOf(LOG, 3));
     const answer = {
       type: 'entries-response',
@@ -169,7 +172,7 @@ describe('a cluster in which no node is whole', () => {
     expect(termsOf(cluster, 'n1')).toEqual([1, 1, 2]);
   });
 
-  it('does not put back what follows another log than the one that there is now', () => {
+  it("does not restore salvaged entries that do not follow on from the node's current log", () => {
     const { entries, ...disk } = damagedDiskOf([1, 1, 2, 2, 2, 2], 4);
     const other = { ...disk, entries: [...entries.slice(0, 2), commandAt(3, 1)] };
     const cluster = clusterOf(other, diskOf([1, 1, 2, 2, 2, 2], 3));
@@ -178,7 +181,7 @@ describe('a cluster in which no node is whole', () => {
     expect(termsOf(cluster, 'n1')).toEqual([1, 1, 1]);
   });
 
-  it('gives no more at once than fits into a message', () => {
+  it('sends no more entries at once than fit into one message', () => {
     const terms = Array.from({ length: 300 }, () => 1);
     const disks = {
       n1: damagedDiskOf(terms, 2, 3, 4, 5, 6, 7, 8, 9),

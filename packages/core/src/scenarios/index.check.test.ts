@@ -32,7 +32,7 @@ function pathOf(file: string): string {
   return join(CORE, 'src', file);
 }
 
-/** What a title looks like in a source: an apostrophe may be escaped. */
+/** Whether `title` appears in `source`, where its apostrophes may be escaped. */
 function isIn(source: string, title: string): boolean {
   return source.includes(title) || source.includes(title.replaceAll("'", "\\'"));
 }
@@ -47,14 +47,14 @@ function whyMissing(proof: string): string | null {
 
 describe('the index of scenarios', () => {
   const parts = readdirSync(FOLDER).filter((name) => name.endsWith('.md') && name !== 'README.md');
-  it.each(parts)('%s names a test, or a reason, for each', (part) => {
+  it.each(parts)('gives a test or a reason for each scenario in the part %s', (part) => {
     const rows = rowsOf(part);
     expect(rows.length).toBeGreaterThan(5);
     const bare = rows.filter(({ proofs, note }) => proofs.length === 0 && note === '');
     expect(bare.map(({ scenario }) => scenario)).toEqual([]);
   });
 
-  it.each(parts)('%s names only tests that exist', (part) => {
+  it.each(parts)('names only existing tests in the part %s', (part) => {
     const missing = rowsOf(part).flatMap(({ proofs }) => proofs.map(whyMissing));
     expect(missing.filter((why) => why !== null)).toEqual([]);
   });

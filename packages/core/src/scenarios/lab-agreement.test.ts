@@ -138,13 +138,13 @@ describe('agreement, among real nodes', () => {
     const flood = (of: typeof first, name: string): void => {
       for (let count = 0; count < 50; count++) cluster.propose(of, `${name}${count}`);
     };
-    // The first leader and one other: fifty commands that cannot commit.
+    // The first leader and one follower get fifty commands that cannot commit.
     for (const { id } of rest) cluster.hub.cut.add(id);
     flood(first, 'a');
     await cluster.run(200);
     cluster.hub.cut.clear();
     cluster.hub.cut.add(first.id).add(companion.id);
-    // The other three: fifty that do.
+    // The other three nodes get fifty commands that do commit.
     const second = await cluster.elected();
     for (let count = 0; count < 50; count++) cluster.propose(second, `b${count}`);
     await one(cluster, 'b', 3);
@@ -152,7 +152,8 @@ describe('agreement, among real nodes', () => {
     cluster.hub.cut.add(third.id);
     flood(second, 'c');
     await cluster.run(200);
-    // Every node is away but the first two and one of the three, which alone has what committed.
+    // Only the first two nodes and one of the other three are connected. That third node alone has the committed
+    // entries.
     for (const { id } of cluster.members) cluster.hub.cut.add(id);
     for (const { id } of [first, companion, third]) cluster.hub.cut.delete(id);
     cluster.hub.resetTraffic();
@@ -167,7 +168,7 @@ describe('agreement, among real nodes', () => {
   });
 });
 
-describe('how much is said, among real nodes', () => {
+describe('the number of messages among real nodes', () => {
   function sent(): number {
     const { byType } = cluster.hub.traffic;
     const requests = Object.entries(byType).filter(([type]) => type.endsWith('-request'));

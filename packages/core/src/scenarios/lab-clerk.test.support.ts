@@ -8,10 +8,10 @@ const BETWEEN_MS = 7;
 
 export type StoreMember = Member<Store, Answer>;
 
-/** A cluster of stores, with everything that its clients did. */
+/** A cluster of stores, with the history of its clients' operations. */
 export class StoreCluster extends LabCluster<Store, Answer> {
   readonly history: Operation[] = [];
-  /** How likely a request does not arrive, and how likely an answer does not. */
+  /** The probability that a request is lost, and separately that an answer is lost. */
   clientLoss = 0;
   #events = 0;
   #clerks = 0;
@@ -29,7 +29,7 @@ export class StoreCluster extends LabCluster<Store, Answer> {
     return ++this.#events;
   }
 
-  /** Reads the lists once more, and judges everything by them. */
+  /** Reads the final lists, and checks the history against them. Returns the violation, or null. */
   async judge(): Promise<string | null> {
     const clerk = this.clerk();
     const lists = new Map<string, Answer>();
@@ -41,7 +41,7 @@ export class StoreCluster extends LabCluster<Store, Answer> {
   }
 }
 
-/** A client: does one thing at a time, and asks one server after another until it is answered. */
+/** A client that performs one operation at a time, and tries one server after another until it gets an answer. */
 export class Clerk {
   readonly name: string;
   readonly #cluster: StoreCluster;
@@ -62,7 +62,7 @@ export class Clerk {
     return this.#execute('put', key, item);
   }
 
-  /** Reads by a command in the log. */
+  /** Reads through a command in the log. */
   get(key: string): Promise<Answer> {
     return this.#record(key, null, () => this.#execute('get', key, ''));
   }
@@ -99,7 +99,7 @@ export class Clerk {
     answer(null);
   }
 
-  /** Asks until an answer comes. What comes after this client has lost patience is lost. */
+  /** Retries until an answer comes. An answer that arrives after its attempt has timed out is ignored. */
   async #persist(
     ask: (member: StoreMember, answer: (answer: Answer | null) => void) => void,
   ): Promise<Answer> {

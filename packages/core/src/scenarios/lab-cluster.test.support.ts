@@ -17,7 +17,7 @@ import { SlowLogStore } from '../testing/internal/slow-log-store.ts';
 import { UnreliableHub } from '../testing/internal/unreliable-hub.ts';
 import { settlePromises, VirtualClock } from '../testing/virtual-clock.ts';
 
-/** One server: what it runs, what it stores, and what it told. */
+/** One server, with its state machine, its stores, and the events that it has emitted. */
 export interface Member<Machine, Result> {
   readonly id: NodeId;
   machine: Machine;
@@ -28,10 +28,10 @@ export interface Member<Machine, Result> {
   readonly events: NodeEvent[];
 }
 
-/** What was asked of a node, and what came of it as soon as something did. */
+/** A request to a node. `outcome` is null until the request is settled. */
 export interface Asked<Outcome> {
   outcome: Outcome | null;
-  /** How often it was settled; once is right. */
+  /** How many times the request was settled. It must be exactly once. */
   settled: number;
 }
 
@@ -68,7 +68,7 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     return this;
   }
 
-  /** Starts one more node; without `voters`, one that waits to be added. */
+  /** Starts one more node. Without `voters`, the node waits to be added to the cluster. */
   async add(id: NodeId, voters: readonly NodeId[] = []): Promise<Member<Machine, Result>> {
     const member: Member<Machine, Result> = {
       id,
@@ -129,7 +129,7 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     return this.members.filter(({ node }) => node !== null);
   }
 
-  /** Who runs and is not cut off. */
+  /** The members that are running and are not cut off. */
   get connected(): readonly Member<Machine, Result>[] {
     return this.up.filter(({ id }) => !this.hub.cut.has(id));
   }
@@ -153,7 +153,9 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     }
   }
 
-  /** For a client that lives in this cluster while another caller lets time pass. */
+  /**
+   * Waits in virtual time without advancing it. It is for simulated clients, while another caller advances the clock.
+   */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve) => this.clock.schedule(ms, resolve));
   }
@@ -187,18 +189,21 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     return asked((settle) => member.node?.read(settle));
   }
 
-  /** Hands leadership over, and waits until the heir leads. */
+  /** Transfers leadership, and waits until `heir` is the leader. */
   async transfer(leader: Member<Machine, Result>, heir: Member<Machine, Result>): Promise<void> {
     await this.finished(leader.node?.transferLeadership(heir.id) ?? Promise.resolve(false));
     await this.until(() => this.leader === heir);
   }
 
-  /** Changes the members, and waits until they are as asked. */
+  /** Changes the membership, and waits until the change is complete. */
   async change(leader: Member<Machine, Result>, changes: readonly MembershipChange[]): Promise<void> {
     await this.finished(leader.node?.changeMembership(changes) ?? Promise.reject(new Error('it is down')));
   }
 
-  /** Gets a command committed, by whichever node leads, however often it takes; it may be in the log more than once then. */
+  /**
+   * Proposes a command to the current leader, and retries until it is committed. The command may therefore be in the
+   * log more than once.
+   */
   async commit(command: string | Uint8Array, limitMs = 20_000): Promise<LogIndex> {
     const end = this.clock.monotonicNow() + limitMs;
     while (this.clock.monotonicNow() < end) {
@@ -213,14 +218,14 @@ export class LabCluster<Machine extends StateMachine<Result>, Result> {
     throw new Error('a command could not be committed');
   }
 
-  /** Waits for an answer, but not for ever. */
+  /** Waits for an answer, for at most `limitMs`. */
   async settled<Outcome>(question: Asked<Outcome>, limitMs = 20_000): Promise<Asked<Outcome>> {
     const end = this.clock.monotonicNow() + limitMs;
     await this.until(() => question.outcome !== null || this.clock.monotonicNow() >= end, limitMs + 1_000);
     return question;
   }
 
-  /** Throws if a node ended by itself, or if two ever led the same term. */
+  /** Throws if a node has failed, or if two nodes ever led the same term. */
   verify(): void {
     const leaders = new Map<number, NodeId>();
     for (const { id, events } of this.members) {

@@ -1,25 +1,26 @@
-/** An operation on a list, with when it began and ended by a count of all that clients did or saw. */
+/** An operation on a list. `begin` and `end` are logical times, from a counter of all client events. */
 export interface Operation {
   readonly client: string;
   readonly key: string;
   readonly begin: number;
-  /** Infinity for one that never got an answer. */
+  /** Infinity if the operation never got an answer. */
   end: number;
   /** What was appended; null for a read. */
   readonly item: string | null;
-  /** What a read saw, or what an append was answered. */
+  /** The list that a read saw, or that an append returned. */
   seen: readonly string[] | null;
 }
 
 interface Placed extends Operation {
-  /** Where the operation stands in the one order that the lists allow. */
+  /** The operation's position in the only order that is consistent with the final lists. */
   readonly place: number;
 }
 
 /**
- * Whether operations on lists of unique items are linearizable; null if so, else the reason. `last` gives each list as it
- * was in the end, which was read after everything else. An append's place is that of its item, a read's is behind the
- * last item that it saw: no other order gives the same answers, so it must agree with what ended before what began.
+ * Checks whether operations on lists of unique items are linearizable. Returns null if they are, and otherwise the
+ * reason. `last` returns the final state of each list, which was read after all operations. An append is ordered by the
+ * position of its item, and a read comes right after the last item that it saw. No other order gives the same answers,
+ * so this order must agree with the real-time order of the operations.
  */
 export function whyNotLinearizable(
   operations: readonly Operation[],
@@ -56,7 +57,7 @@ function placesOf(operations: readonly Operation[], list: readonly string[]): re
   return placed.filter(({ place, end }) => place >= -0.5 && (place >= 0 || end !== Infinity));
 }
 
-/** Nothing may have ended before something began that stands before it. */
+/** Checks the real-time order: no operation may have ended before an operation that is ordered ahead of it began. */
 function whyNotInOrder(placed: readonly Placed[]): string | null {
   const ordered = [...placed].sort((a, b) => a.place - b.place);
   let latest: Placed | null = null;

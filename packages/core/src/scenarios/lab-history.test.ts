@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 
 import { whyNotLinearizable, type Operation } from './lab-history.test.support.ts';
 
-/** `a` in "append a from 1 to 4"; an item list stands for a read. */
+/**
+ * Creates an operation. If `what` is a string, the operation appends it. If `what` is a list, the operation is a read
+ * that saw this list.
+ */
 function operation(what: string | readonly string[], begin: number, end: number): Operation {
   const append = typeof what === 'string';
   return { client: 'c', key: 'k', begin, end, item: append ? what : null, seen: append ? null : what };
@@ -13,7 +16,7 @@ const last =
   () =>
     items;
 
-describe('the judgement of histories', () => {
+describe('the linearizability check for histories', () => {
   it('lets operations that overlap take either order', () => {
     const history = [operation('a', 0, 5), operation('b', 1, 4), operation(['b'], 2, 6)];
     expect(whyNotLinearizable(history, last('b', 'a'))).toBeNull();

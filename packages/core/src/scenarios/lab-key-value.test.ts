@@ -20,7 +20,10 @@ function elections(): number {
   return won.length;
 }
 
-/** Every operation was answered, all of them are linearizable, and there were enough of them to tell. */
+/**
+ * Expects that every operation was answered, that the history is linearizable, and that it has more than `atLeast`
+ * operations.
+ */
 async function expectLinearizable(atLeast: number): Promise<void> {
   expect(operations()).toBe(cluster.history.length);
   expect(operations()).toBeGreaterThan(atLeast);

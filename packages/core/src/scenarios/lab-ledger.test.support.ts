@@ -4,7 +4,10 @@ import { LabCluster, type LabOptions } from './lab-cluster.test.support.ts';
 
 type Line = readonly [index: number, text: string];
 
-/** What all servers together have ever applied: the first one at an index says what every other server's must be. */
+/**
+ * Records the commands that any server has applied. The first command applied at an index is the command that every
+ * other server must apply at that index.
+ */
 export class Agreement {
   readonly #texts = new Map<number, string>();
 
@@ -20,7 +23,9 @@ export class Agreement {
   }
 }
 
-/** A state machine that writes down every command with its index, and compares with the other servers. */
+/**
+ * A state machine that records every command with its index, and compares it with the commands of the other servers.
+ */
 export class Ledger implements StateMachine<string> {
   lines: Line[] = [];
   readonly #agreement: Agreement;

@@ -11,7 +11,7 @@ afterEach(async () => {
 });
 
 const diskMs = 3;
-/** Many elections in little time, and messages of one entry each. */
+/** These options cause many elections in a short time, and appends of one entry each. */
 const node = { heartbeatMs: 20, electionTimeoutMs: 100, maxAppendBytes: 1 };
 
 function expectTexts(texts: readonly string[]): void {
@@ -23,7 +23,7 @@ async function leaderAndOthers(): Promise<[Member<Ledger, string>, readonly Memb
   return [leader, cluster.followersOf(leader)];
 }
 
-describe('what real nodes keep on disk', () => {
+describe('the data that real nodes keep on disk', () => {
   it('is all there after every server went down, then one at a time', async () => {
     cluster = await ledgers(3, { diskMs });
     await one(cluster, '11');
@@ -60,7 +60,7 @@ describe('what real nodes keep on disk', () => {
       await cluster.crash(a);
       await cluster.crash(b);
       await commit(3);
-      // Who was there goes, but for one; who was away comes back.
+      // The three running nodes crash, and the two that were down restart. Later, only one of the three returns.
       for (const member of [leader, c, d]) await cluster.crash(member);
       await cluster.restart(a);
       await cluster.restart(b);
@@ -115,7 +115,7 @@ describe('what real nodes keep on disk', () => {
       for (let count = 0; count < 2; count++) cluster.propose(member, `${round}.${count} at ${member.id}`);
     };
     for (let round = 0; round < 250; round++) {
-      // Some disks are slower than others, now these, now those.
+      // Changes at random which disks are slow.
       random.pick(cluster.members).log.delayMs = random.pick([1, 5, 40]);
       const leading = cluster.up.filter(({ node: up }) => up?.status().role === 'leader');
       for (const member of leading) proposed(member, round);

@@ -36,7 +36,7 @@ async function expectShortLogs(): Promise<void> {
   }
 }
 
-/** Sends a server away again and again while the others go on beyond its log, and brings it back. */
+/** Repeatedly takes a server away while the others advance beyond its log, and then brings it back. */
 async function comeAndGo(
   away: 'nobody' | 'cut' | 'crash',
   weather: Weather,
@@ -48,7 +48,7 @@ async function comeAndGo(
   await one(cluster, 'first');
   for (let round = 0; round < rounds; round++) {
     const leader = await cluster.elected();
-    // Now and then it is the leader itself that goes.
+    // In every third round, the victim is the leader itself.
     const victim = round % 3 === 1 ? leader : cluster.random.pick(cluster.followersOf(leader));
     if (away === 'cut') cluster.hub.cut.add(victim.id);
     if (away === 'crash') await cluster.crash(victim);

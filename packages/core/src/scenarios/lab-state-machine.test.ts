@@ -15,7 +15,7 @@ function command(client: string, sequence: number, item = `${client}.${sequence}
   return encodeCommand({ client, sequence, op: 'append', key: 'k', item });
 }
 
-/** All servers that run get to hold these items. */
+/** Waits until all running servers hold these items. */
 async function expectEverywhere(items: readonly string[]): Promise<void> {
   await cluster.until(() => cluster.up.every(({ machine }) => machine.get('k').length >= items.length));
   for (const { machine } of cluster.up) expect(machine.get('k')).toEqual(items);
@@ -90,7 +90,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(items);
     await cluster.commit(command('a', items.length + 1));
     await expectEverywhere([...items, 'a.21']);
-    // A client that lost the answer to an earlier command, and asks again, does not execute it again.
+    // If a client loses an answer and sends its command again, the command is not executed twice.
     const leader = await cluster.elected();
     const { outcome } = await cluster.settled(cluster.propose(leader, command('a', 21)));
     expect(outcome).toMatchObject({ ok: true, result: [...items, 'a.21'] });

@@ -1,7 +1,10 @@
 import type { StateMachine } from '../ports/state-machine.ts';
 import type { Entry } from '../raft/types.ts';
 
-/** A client's request. `sequence` names it among the client's, and stays the same however often it is sent. */
+/**
+ * A client's request. `sequence` identifies it among that client's requests, and stays the same when the request is
+ * resent.
+ */
 export interface Command {
   readonly client: string;
   readonly sequence: number;
@@ -10,7 +13,7 @@ export interface Command {
   readonly item: string;
 }
 
-/** What `key` holds afterwards. */
+/** The list that `key` holds after the command. */
 export type Answer = readonly string[];
 
 interface Session {
@@ -30,11 +33,11 @@ export function encodeCommand(command: Command): Uint8Array {
   return encoder.encode(JSON.stringify(command));
 }
 
-/** Lists by key. A request that was executed already gets the same answer again (thesis §6.3). */
+/** A store that maps keys to lists. A request that was already executed gets the same answer again (thesis §6.3). */
 export class Store implements StateMachine<Answer> {
   #lists = new Map<string, Answer>();
   #sessions = new Map<string, Session>();
-  /** How many requests had been executed before. */
+  /** The number of requests that were duplicates of requests already executed. */
   repeated = 0;
 
   get(key: string): Answer {

@@ -1,18 +1,20 @@
 import { FAIR, ROUGH } from '../testing/internal/unreliable-hub.ts';
 import { StoreCluster, type Clerk, type StoreMember } from './lab-clerk.test.support.ts';
 
-/** What clients and servers go through. */
+/** The workload and the faults of a test run. */
 export interface Storm {
   readonly seed: number;
   readonly servers: number;
   readonly clients: number;
-  /** Each client has a key of its own if not told how many all of them share. */
+  /** The number of keys that all clients share. By default, each client has its own key. */
   readonly sharedKeys?: number;
-  /** Messages between servers are lost, doubled and overtaken, and clients' requests and answers are lost. */
+  /**
+   * Whether messages between servers are lost, duplicated and reordered, and clients' requests and answers are lost.
+   */
   readonly unreliable?: boolean;
   /** All servers go down together now and then. */
   readonly crashes?: boolean;
-  /** The servers fall into two parts, ever anew. */
+  /** Whether the servers are repeatedly split into two new partitions. */
   readonly partitions?: boolean;
   readonly snapshots?: boolean;
   readonly rounds?: number;
@@ -23,7 +25,7 @@ export const SNAPSHOT_BYTES = 1_000;
 const HASTY = { heartbeatMs: 25, electionTimeoutMs: 150 };
 const SNAPSHOTS = { snapshotEveryBytes: SNAPSHOT_BYTES, keepEntries: 2, keepEntriesForSlow: 2 };
 
-/** Lets clients append and read while the storm blows, then waits until all of them have had their answers. */
+/** Lets clients append and read while the faults occur, and then waits until all clients have their answers. */
 export async function storm(cluster: StoreCluster, { servers, clients, ...storm }: Storm): Promise<void> {
   const { unreliable = false, rounds = 4 } = storm;
   await cluster.start(servers);

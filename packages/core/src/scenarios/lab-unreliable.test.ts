@@ -10,7 +10,7 @@ afterEach(async () => {
 });
 
 const diskMs = 3;
-/** Short timeouts make many elections in little time. */
+/** Short timeouts cause many elections in a short time. */
 const hasty = { heartbeatMs: 20, electionTimeoutMs: 100 };
 
 /** Everything that was acknowledged is in every ledger, and all ledgers are alike. */
@@ -45,7 +45,8 @@ describe('real nodes on an unreliable network', () => {
     expectAllOf(acknowledged);
   });
 
-  // It looks for promises that are made before they are durable, second votes, and commits by counting.
+  // This test looks for acknowledgements that are sent before the data is durable, for double votes, and for entries of
+  // earlier terms that are committed by counting replicas.
   it.each([19, 27, 30])(
     'agree in the end though leaders vanish and old messages come back from long ago (figure 8), %i',
     async (seed) => {

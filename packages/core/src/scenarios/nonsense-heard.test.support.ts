@@ -10,7 +10,7 @@ import { change, names } from '../testing/internal/scripting.ts';
 import type { Raw } from '../testing/internal/stage.ts';
 import type { Act, Count } from './nonsense-said.test.support.ts';
 
-/** Says something to n1. */
+/** Delivers a message to n1. */
 export function receive(cluster: ScriptedCluster, from: string, message: Raw): Effect[] {
   return cluster.step('n1', {
     type: 'receive',
@@ -19,7 +19,7 @@ export function receive(cluster: ScriptedCluster, from: string, message: Raw): E
   });
 }
 
-/** Writes the numbers out, as seen by a node. */
+/** Replaces each relative `Count` in `value` with a number, based on the node's current state. */
 function resolved(value: unknown, { view }: ScriptedNode): unknown {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return value;
   if (Array.isArray(value)) return value.map((item) => resolved(item, { view } as ScriptedNode));
@@ -32,7 +32,7 @@ function resolved(value: unknown, { view }: ScriptedNode): unknown {
   );
 }
 
-/** An append that fits the node's log as far as it goes. */
+/** Builds an append whose previous position matches an entry of the node's log. */
 function fitted(
   node: ScriptedNode,
   { behind, run: entries, ...rest }: Record<string, unknown> & { behind: number },
@@ -52,7 +52,7 @@ function fitted(
   } as unknown as Raw;
 }
 
-/** Does to n1 whatever the generator draws, and looks whether it keeps what it may not lose. */
+/** Applies randomly generated actions to n1, and checks that n1 loses nothing that it must keep. */
 export class Nonsense {
   readonly cluster: ScriptedCluster;
   readonly seen = new Map<string, number>();

@@ -4,7 +4,7 @@ import { configuration, encodeConfiguration } from '../raft/configuration.ts';
 import { NO_NUMBERS } from '../testing/internal/absurd.ts';
 import { names } from '../testing/internal/scripting.ts';
 
-/** A number, as it is relative to the node that hears it. */
+/** A number that is given relative to the state of the receiving node. */
 export interface Count {
   readonly of: 'term' | 'last' | 'commit' | 'zero';
   readonly plus: number;
@@ -68,7 +68,7 @@ const message = fc.oneof(
     arbitrary: fc.record({
       type: fc.constant('append-request'),
       term: near,
-      /** An entry of the node's own log, from its end; the entries follow it. */
+      /** The position of the append's previous entry, counted back from the end of the receiver's log. */
       behind: fc.nat(6),
       run,
       commit: count,
@@ -98,7 +98,7 @@ const message = fc.oneof(
   fc.record({ type: fc.constant('propose-refused'), term: count, ...name }),
 );
 
-/** What happens to a node: mostly that a peer says something to it. */
+/** A random action on a node. Most actions are messages from a peer. */
 export const act = fc.oneof(
   { weight: 14, arbitrary: fc.record({ do: fc.constant('receive' as const), from: member, message }) },
   fc.record({

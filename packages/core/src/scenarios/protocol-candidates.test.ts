@@ -66,7 +66,8 @@ describe('a candidate', () => {
     cluster.step('n3', { type: 'campaign' });
     cluster.stabilize(({ from, to }) => from === 'n2' || to === 'n2');
     expect(cluster.nodes.map(({ view }) => view.role)).toEqual(['leader', 'follower', 'candidate']);
-    // n3 insists. n2 hears a living leader and does not listen; what n3 answers to n1 makes n1 step down.
+    // n3 campaigns again. n2 ignores it, because n2 hears from a live leader. n3's answer to n1's heartbeat then makes
+    // n1 step down.
     cluster.step('n3', { type: 'campaign' });
     cluster.stabilize();
     expect(cluster.node('n2').view).toMatchObject({ term: 1, leader: 'n1' });

@@ -38,7 +38,7 @@ describe('a leader', () => {
     expect(cluster.node('n1').view.role).toBe('follower');
   });
 
-  it('does not count an answer to an earlier leadership of its own', () => {
+  it('does not count an answer from an earlier term in which it was also the leader', () => {
     const cluster = ledByN1();
     cluster.tick('n1');
     deliver(cluster, { to: 'n2', type: 'heartbeat-request' });
@@ -57,7 +57,7 @@ describe('a leader', () => {
   });
 });
 
-describe('who hears a leader', () => {
+describe('a node that hears from a leader', () => {
   it('votes for nobody else, and does not even learn the term; a timeout later it does', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
@@ -90,7 +90,7 @@ describe('who hears a leader', () => {
   });
 });
 
-describe('a candidate that got ahead of the term alone', () => {
+describe('a candidate whose term has run ahead of the rest of the cluster', () => {
   it('frees itself: its answer to the leader’s heartbeat brings the term, and an election follows', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
@@ -111,7 +111,7 @@ describe('a candidate that got ahead of the term alone', () => {
   });
 });
 
-describe('a voter that does not know yet that it is one', () => {
+describe('a voter that does not know yet that it is a voter', () => {
   it('is counted where it answers, and does not stand itself', () => {
     // n1 added n2, which has heard nothing so far.
     const cluster = new ScriptedCluster({ size: 1, spares: 1, limits: QUICK });
@@ -140,7 +140,7 @@ describe('a voter that does not know yet that it is one', () => {
 });
 
 describe('an answer', () => {
-  it('from who is no member does not keep a leader', () => {
+  it('from a node that is not a member does not keep the leader in office', () => {
     const cluster = ledByN1();
     for (let ticks = 0; ticks < 10; ticks++) {
       cluster.tick('n1');
@@ -151,7 +151,7 @@ describe('an answer', () => {
     expect(cluster.node('n1').view.role).toBe('follower');
   });
 
-  it('of any kind keeps it', () => {
+  it('of any type keeps the leader in office', () => {
     const cluster = ledByN1();
     const { id } = cluster.node('n2');
     for (let ticks = 0; ticks < 30; ticks++) {

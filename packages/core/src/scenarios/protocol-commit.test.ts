@@ -53,7 +53,7 @@ describe('an entry', () => {
       if (own) flush(cluster, 'n1');
       for (let peer = 0; peer < peers; peer++) {
         accept(cluster, `n${peer + 2}`, 2);
-        // A peer that says it twice counts once.
+        // A duplicate acknowledgement counts only once.
         accept(cluster, `n${peer + 2}`, 2);
       }
       expect(cluster.node('n1').view.commit).toBe(committed ? 2 : 1);

@@ -127,7 +127,7 @@ describe('an election', () => {
     (size, granted, refused, role) => {
       const cluster = withN1As('candidate', { size });
       for (let peer = 2; peer < 2 + granted + refused; peer++) {
-        // An answer that comes twice is one vote.
+        // A duplicate answer counts as one vote.
         for (let times = 0; times < 2 && cluster.node('n1').view.role === 'candidate'; times++)
           hearRaw(cluster, 'n1', `n${peer}`, { type: 'vote-response', term: 1, granted: peer < 2 + granted });
       }
@@ -188,7 +188,7 @@ describe('an election', () => {
     const cluster = new ScriptedCluster({ size: 5, disks });
     cluster.step('n1', { type: 'campaign' });
     cluster.stabilize();
-    // The votes of term 2 are spent, and the answers say that there is a term 2.
+    // The other nodes have already voted in term 2, and their answers tell n1 about that term.
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term: 2 });
     cluster.elect('n1');
     expect(cluster.node('n1').view.term).toBe(3);
@@ -220,7 +220,7 @@ describe('who is no voter', () => {
     expect(cluster.node('n2').view).toMatchObject({ term: 4, votedFor: 'n1' });
   });
 
-  it('decides nothing by its vote', () => {
+  it('cannot decide an election with its vote', () => {
     const cluster = new ScriptedCluster({ size: 3, learners: 2, limits: QUICK });
     cluster.crash('n2');
     cluster.crash('n3');

@@ -15,7 +15,7 @@ import {
 } from '../testing/internal/scripting.ts';
 import { beat, hearRaw, ledByN1, peerOf } from '../testing/internal/stage.ts';
 
-/** What n1 has on its way to n2, by the indices of the entries. */
+/** The appends in flight from n1 to n2, each as the indexes of its entries. */
 function onTheWay(cluster: ScriptedCluster): number[][] {
   return cluster.network
     .filter(fits({ to: 'n2', type: 'append-request' }))
@@ -79,7 +79,8 @@ describe('a follower that agrees with the leader', () => {
       expect(onTheWay(cluster)).toEqual([[]]);
       cluster.drop();
     }
-    // Everything was lost: the answer to the question says so, and it begins again from there.
+    // All appends were lost. The rejection of the empty probe reveals that, and the leader resends from the hinted
+    // position.
     hearRaw(cluster, 'n1', 'n2', {
       type: 'append-rejected',
       term: 1,
@@ -118,15 +119,15 @@ describe('a follower that agrees with the leader', () => {
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'probe', match: 1, next: 2 });
     cluster.propose('n1', 'c');
     expect(onTheWay(cluster)).toEqual([[2, 3, 4]]);
-    // It is asked already: that it is unreachable is no news.
+    // A probe is already in flight, so another report that the peer is unreachable changes nothing.
     cluster.step('n1', { type: 'unreachable', peer: id });
     cluster.propose('n1', 'd');
     expect(onTheWay(cluster)).toEqual([[2, 3, 4]]);
   });
 });
 
-describe('a follower that is asked where it stands', () => {
-  /** n1 does not know where n2 stands, and has nothing on its way. */
+describe('a follower that is being probed', () => {
+  /** n1 does not know how far n2's log matches, and has no append in flight. */
   function probing(): ScriptedCluster {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'unreachable', peer: cluster.node('n2').id });
@@ -161,7 +162,7 @@ describe('a follower that is asked where it stands', () => {
     expect(onTheWay(cluster)).toEqual([[3, 4], [5]]);
   });
 
-  it('by a new leader is asked with that leader’s own first entry', () => {
+  it('by a new leader is sent that leader’s first entry as the probe', () => {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'transfer', to: cluster.node('n2').id });
     cluster.stabilize(({ message }) => message.type !== 'append-request');
@@ -173,7 +174,7 @@ describe('a follower that is asked where it stands', () => {
     expect(peerOf(cluster, 'n2', 'n1')).toMatchObject({ state: 'replicate', match: 3 });
   });
 
-  it('whose refusal and whose acceptance overtook each other ends up at the right place', () => {
+  it('ends up at the right index if its rejection and its acceptance are reordered', () => {
     const cluster = probing();
     cluster.propose('n1', 'a');
     deliver(cluster, { to: 'n2', type: 'append-request' });
@@ -209,7 +210,7 @@ describe('a leader without its followers', () => {
     expect(only(cluster.propose('n1', '0123456789'), 'proposed')).toHaveLength(1);
   });
 
-  it('counts what waits only for what it appended itself, and never below nothing', () => {
+  it('counts no uncommitted bytes, and never a negative number, once it is re-elected and its old entries commit', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: 30 } });
     cluster.propose('n1', 'twelve bytes');
     stabilizeAmong(cluster, 'n1');

@@ -7,7 +7,7 @@ const append = (term: number, previous: ReturnType<typeof at>, entries: readonly
   ({ type: 'append-request', term, previous, entries, commit, round: 0 }) as const;
 
 describe('a follower', () => {
-  // Its log is 1/1 2/2.
+  // The follower's log has entry 1 of term 1 and entry 2 of term 2.
   const CHECKS: readonly (readonly [index: number, term: number, hint: [number, number] | null])[] = [
     [0, 0, null],
     [1, 1, null],
@@ -35,7 +35,7 @@ describe('a follower', () => {
     },
   );
 
-  // Its log is 1/1 2/2 2/3, before it hears a leader of term 4.
+  // The follower's log has entry 1 of term 1, and entries 2 and 3 of term 2. It then hears from a leader of term 4.
   const APPENDS: readonly (readonly [
     previous: [number, number],
     sent: number[],
@@ -85,7 +85,7 @@ describe('a follower', () => {
     },
   );
 
-  // Its log is 1/1 2/2, of which nothing is known to be committed.
+  // The follower's log has entry 1 of term 1 and entry 2 of term 2. Neither is known to be committed.
   const COMMITS: readonly (readonly [
     previous: [number, number],
     sent: number[],
@@ -142,7 +142,7 @@ describe('a follower', () => {
     const effects = hearRaw(cluster, 'n1', 'n2', append(3, at(2, 2), [commandAt(3, 3)]));
     const [write] = only(effects, 'persist');
     expect(only(effects, 'send').map(({ after }) => after)).toEqual([write?.sequence]);
-    // Nothing new is in this one, but what it vouches for is still being written.
+    // This append contains nothing new, but the entry that its answer acknowledges is still being written.
     const again = hearRaw(cluster, 'n1', 'n2', append(3, at(2, 2), [commandAt(3, 3)]));
     expect(only(again, 'send').map(({ after }) => after)).toEqual([write?.sequence]);
     const rejected = hearRaw(cluster, 'n1', 'n2', append(3, at(7, 3)));

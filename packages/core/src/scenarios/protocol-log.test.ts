@@ -94,7 +94,7 @@ describe('a proposal', () => {
   });
 });
 
-describe('messages of a leader that was', () => {
+describe('messages of a former leader', () => {
   it('add nothing to what later leaders wrote', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n2', 'n3');
@@ -141,8 +141,8 @@ describe('appends that overtake one another', () => {
   });
 });
 
-describe('a cluster whose logs went apart', () => {
-  it('agrees again, whoever leads, entry by entry', () => {
+describe('a cluster whose logs have diverged', () => {
+  it('converges entry by entry, whichever node leads', () => {
     const cluster = ledByN1({ size: 5 });
     cluster.propose('n1', 'a');
     cluster.stabilize();

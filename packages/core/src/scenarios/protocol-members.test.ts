@@ -29,7 +29,7 @@ describe('who may stand for election', () => {
     ['nobody of the members', configuration(names('n2', 'n3')), false],
     ['a node that knows no members', configuration([]), false],
   ])('%s', (_, known, may) => {
-    // The configuration is old news: committed, and compacted into a snapshot.
+    // The configuration is already committed, and compacted into a snapshot.
     const snapshot = { ...at(3, 1), id: 's3', configuration: known };
     const config = { ...DEFAULT_LIMITS, id: nodeId('n1'), bootstrap: configuration([]), seed: 1 };
     const raft = new Raft(config, { ...diskOf([], 1), base: at(3, 1), snapshot });
@@ -40,7 +40,7 @@ describe('who may stand for election', () => {
   });
 
   it('is told by the log’s newest configuration, applied or not', () => {
-    // n3's removal is in its log; whether it has committed n3 cannot know, and so it may be needed to elect a leader.
+    // n3's removal is in its log. Until n3 knows that the removal has committed, it may be needed to elect a leader.
     const cluster = ledByN1();
     change(cluster, 'n1', '-n3');
     cluster.stabilize();
@@ -76,7 +76,7 @@ describe('a removed node', () => {
     expect(cluster.node('n2').view).toMatchObject({ term: 1, leader: 'n1' });
   });
 
-  it('that led gives way once its removal has committed, and not before', () => {
+  it('that was the leader steps down once its removal has committed, and not before', () => {
     const cluster = ledByN1();
     change(cluster, 'n1', '-n1');
     cluster.stabilize(({ message }) => message.type !== 'append-accepted');

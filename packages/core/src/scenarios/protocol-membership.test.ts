@@ -28,7 +28,7 @@ function settle(cluster: ScriptedCluster, leader = 'n1'): void {
   beat(cluster, leader);
 }
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   it('is an entry of the log, and in effect from the moment it is in there, on each node for itself', () => {
     const cluster = ledByN1();
     const effects = change(cluster, 'n1', '-n3');
@@ -132,7 +132,7 @@ describe('a change of the members', () => {
   it('goes on by itself when a newcomer was slow at first', () => {
     const cluster = ledByN1({ spares: 1 });
     change(cluster, 'n1', '+n4');
-    // The newcomer is started a little later than it is asked for.
+    // The new node starts a little after the change was requested.
     for (let ticks = 0; ticks < 15; ticks++) beat(cluster, 'n1', 'n1', 'n2', 'n3');
     for (let ticks = 0; ticks < 100; ticks++) beat(cluster, 'n1');
     expect(cluster.node('n4').view.commit).toBe(cluster.node('n1').view.commit);
@@ -151,7 +151,7 @@ describe('a change of the members', () => {
     deliver(cluster, { to: 'n2' });
     flush(cluster, 'n2');
     deliver(cluster, { from: 'n2' });
-    // n2 has agreed to the joint configuration, and to nothing behind it.
+    // n2 has acknowledged the joint configuration, but no later entry.
     cluster.crash('n2');
     flush(cluster, 'n1');
     expect(textsOf(cluster.node('n1'))).toEqual(['waiting']);

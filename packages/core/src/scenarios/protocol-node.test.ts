@@ -12,7 +12,7 @@ import { MemorySnapshotStore } from '../testing/memory-snapshot-store.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { VirtualClock } from '../testing/virtual-clock.ts';
 
-/** Remembers in which batches its commands came. */
+/** Records the batches in which its commands arrive. */
 class Recorder implements StateMachine<number> {
   readonly batches: number[] = [];
   readonly order: number[] = [];
@@ -34,7 +34,7 @@ class Recorder implements StateMachine<number> {
   }
 }
 
-/** A cluster of one, in virtual time. */
+/** A cluster of one node, in virtual time. */
 class Alone {
   readonly id = nodeId('n1');
   readonly clock = new VirtualClock();
@@ -69,7 +69,7 @@ class Alone {
     return node;
   }
 
-  /** What becomes of one change of the members. */
+  /** Requests a membership change, and returns `ok` or the error. */
   async change(node: RaftNode<number>, changes: readonly unknown[]): Promise<unknown> {
     const ends: unknown[] = [];
     node.changeMembership(changes as MembershipChange[]).then(
@@ -80,7 +80,7 @@ class Alone {
     return ends[0];
   }
 
-  /** What becomes of one proposal. */
+  /** Proposes a command, and returns `ok` or the error's code. */
   async propose(node: RaftNode<number>, command: Uint8Array): Promise<string> {
     const codes: string[] = [];
     node.propose(command, (outcome) => codes.push(outcome.ok ? 'ok' : outcome.error.code));
@@ -91,14 +91,14 @@ class Alone {
 
 const text = (value: number): Uint8Array => new TextEncoder().encode(String(value));
 
-describe('what is committed at once', () => {
+describe('a large backlog that is committed at once', () => {
   it('is applied in order and in batches, before a restart and after it, and others get their turn in between', async () => {
     const alone = new Alone();
     let node = await alone.elected();
     const total = 3_000;
     const numbers = Array.from({ length: total }, (_, number) => number);
     for (const number of numbers) node.propose(text(number), () => undefined);
-    // Whatever is due after the first batch does not wait for the last one.
+    // Work that is deferred during the first batch does not wait for the last batch.
     let between = total;
     alone.machine.onFirst = () => alone.clock.defer(() => (between = alone.machine.order.length));
     await alone.until(() => alone.machine.order.length === total);
@@ -146,7 +146,7 @@ describe('a proposal', () => {
   });
 });
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   const REFUSED: readonly (readonly [what: string, changes: readonly object[]])[] = [
     ['no change', []],
     [
@@ -182,7 +182,7 @@ describe('a change of the members', () => {
       'with more members than a configuration can name',
       Array.from({ length: 1_001 }, (_, number) => ({ type: 'add-learner', id: `x${number}` })),
     ],
-  ])('%s does not end the node', async (_, changes) => {
+  ])('%s does not make the node fail', async (_, changes) => {
     const alone = new Alone();
     const node = await alone.elected();
     await alone.change(node, changes);
@@ -191,7 +191,7 @@ describe('a change of the members', () => {
     await node.stop();
   });
 
-  it('tells the transport no address of a member that nobody gave one, whatever it is called', async () => {
+  it('gives the transport no address for a member that has none, even if the member is named like a property of Object.prototype', async () => {
     const alone = new Alone();
     const told: unknown[] = [];
     const transport = alone.hub.transport(alone.id);

@@ -23,7 +23,7 @@ import {
   withN1As,
 } from '../testing/internal/stage.ts';
 
-/** Lets time pass until `name` asks for pre-votes, once more if it has asked before. */
+/** Lets time pass until `name` sends a new round of pre-vote requests. */
 function preCampaign(cluster: ScriptedCluster, name: string): void {
   const asked = (): number => cluster.network.filter(fits({ from: name, type: 'pre-vote-request' })).length;
   const before = asked();
@@ -38,7 +38,7 @@ describe('a pre-vote', () => {
       const last = at(3, 4);
       const effects = hearRaw(cluster, 'n1', from, { type: 'pre-vote-request', term: 9, last });
       expect(only(effects, 'persist')).toEqual([]);
-      // Both may have one, though only one can have the vote; but none while a leader lives.
+      // Both requesters may get a pre-vote, although only one could get the vote. A live leader grants none.
       expect(sentIn(effects, 'pre-vote-response')).toMatchObject([
         { to: from, message: role === 'leader' ? { granted: false } : { granted: true, term: 9 } },
       ]);
@@ -46,7 +46,7 @@ describe('a pre-vote', () => {
     expect(cluster.node('n1').view).toEqual(before);
   });
 
-  it('for a term that is not new is refused, with the own term', () => {
+  it("for a term that is not newer is refused, and the refusal carries the voter's term", () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([1], 5) } });
     for (const term of [4, 5]) {
       const effects = hearRaw(cluster, 'n1', 'n2', { type: 'pre-vote-request', term, last: at(9, 3) });
@@ -66,14 +66,14 @@ describe('a pre-vote', () => {
     expect(granted()).toBe(true);
   });
 
-  it('counts only for the term that is asked for', () => {
+  it('counts only if it is granted for the requested term', () => {
     const cluster = withN1As('pre-candidate', { size: 5 });
     for (const peer of ['n2', 'n3', 'n4'])
       hearRaw(cluster, 'n1', peer, { type: 'pre-vote-response', term: 7, granted: true });
     expect(cluster.node('n1').view).toMatchObject({ role: 'pre-candidate', term: 0 });
   });
 
-  it('that a majority refuses ends the attempt, in no newer term', () => {
+  it('that a majority refuses ends the attempt without raising the term', () => {
     const cluster = withN1As('pre-candidate');
     for (const peer of ['n2', 'n3'])
       hearRaw(cluster, 'n1', peer, { type: 'pre-vote-response', term: 0, granted: false });
@@ -85,7 +85,7 @@ describe('a pre-vote', () => {
     cluster.crash('n1');
     preCampaign(cluster, 'n2');
     preCampaign(cluster, 'n3');
-    // In its second attempt, n3 no longer gives way to the lower id.
+    // In its second attempt, n3 no longer yields to the node with the lower id.
     preCampaign(cluster, 'n3');
     deliver(cluster, { type: 'pre-vote-request', to: 'n3' });
     deliver(cluster, { type: 'pre-vote-request', to: 'n2' });
@@ -101,12 +101,12 @@ describe('a pre-vote', () => {
   });
 });
 
-describe('of two pre-candidates whose requests cross', () => {
+describe('when the requests of two pre-candidates cross', () => {
   function viewsOf(cluster: ScriptedCluster): unknown[] {
     return ['n2', 'n3'].map((name) => [cluster.node(name).view.role, cluster.node(name).view.term]);
   }
 
-  it('the one with the lower id wins the next term, if their logs are equal', () => {
+  it('the node with the lower id wins the next term if their logs are equal', () => {
     const cluster = ledByN1();
     cluster.crash('n1');
     preCampaign(cluster, 'n3');
@@ -118,7 +118,7 @@ describe('of two pre-candidates whose requests cross', () => {
     ]);
   });
 
-  it('the one with the newer log asks again, because its rival may have refused while it counted on the leader', () => {
+  it('the node with the newer log asks again, because its rival may have refused while it still expected to hear from the leader', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n3');
@@ -135,7 +135,7 @@ describe('of two pre-candidates whose requests cross', () => {
     ]);
   });
 
-  it('one that can send but not receive holds the other back for one attempt only', () => {
+  it('a rival that can send but not receive blocks the other node for only one attempt', () => {
     const cluster = ledByN1({ size: 5 });
     cluster.crash('n1');
     forgetLeader(cluster, 'n4', 'n5');
@@ -150,7 +150,7 @@ describe('of two pre-candidates whose requests cross', () => {
   });
 });
 
-describe('who cannot win', () => {
+describe('a node that cannot win', () => {
   it('disturbs nobody by asking, and follows again when it hears of the leader', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
@@ -203,7 +203,7 @@ describe('who cannot win', () => {
 
 describe('after a partition', () => {
   it('who has the longer log and the lower term learns the term from a refusal, and wins', () => {
-    // n2 campaigned in vain while it was cut off; n1 is gone; n3 has what n2 lacks.
+    // n2 campaigned in vain while it was cut off. n1 is gone, and n3 has an entry that n2 lacks.
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n3');
@@ -259,7 +259,7 @@ describe('after a partition', () => {
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: 2 });
   });
 
-  it('a cluster of two that both heard nothing for long elects one of them', () => {
+  it('a cluster of two nodes elects a leader, even if both nodes have heard nothing for a long time', () => {
     const cluster = new ScriptedCluster({ size: 2, limits: QUICK });
     cluster.elect('n1');
     cluster.tick('n1', 40);

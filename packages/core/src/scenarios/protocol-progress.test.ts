@@ -4,8 +4,8 @@ import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import { at, diskOf, fits, stabilizeAmong, termsOf } from '../testing/internal/scripting.ts';
 import { beat, hearRaw, ledByN1, peerOf, sentIn } from '../testing/internal/stage.ts';
 
-describe('where two logs agree', () => {
-  /** Elects n1 with this log, against n2 with that one, and counts how often n2 says no. */
+describe('the point up to which two logs agree', () => {
+  /** Elects n1 with the log `leader` while n2 has the log `follower`, and counts n2's rejections. */
   function rejections(leader: readonly number[], follower: readonly number[]): number {
     const newest = Math.max(...leader, ...follower);
     let count = 0;
@@ -54,7 +54,7 @@ describe('where two logs agree', () => {
             .filter((term) => term >= from)
             .flatMap((term) => logs(length - 1, term).map((rest) => [term, ...rest]));
     const all = [0, 1, 2, 3].flatMap((length) => logs(length, 1));
-    // Logs that agree somewhere agree on everything before.
+    // If two logs agree at one index, they agree at all earlier indexes.
     const canBe = (one: number[], other: number[]): boolean =>
       one.every((term, index) => index === 0 || term !== other[index] || one[index - 1] === other[index - 1]);
     const pairs = all.flatMap((leader) => all.map((follower) => [leader, follower] as const));
@@ -114,7 +114,8 @@ describe('what a leader does with an answer', () => {
     cluster.propose('n1', 'a', 'b');
     cluster.drop();
     expect(answered()).toEqual([]);
-    // Everything was sent an interval ago; whether it arrived is asked with an empty append.
+    // All entries were sent a heartbeat interval ago. The leader sends an empty append to find out whether they
+    // arrived.
     cluster.tick('n1', 5);
     expect(answered()).toEqual([[3, 0]]);
     hearRaw(cluster, 'n1', 'n2', { type: 'append-rejected', term: 1, previous: 3, hint: at(1, 1), round: 0 });

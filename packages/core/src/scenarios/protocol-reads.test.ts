@@ -45,7 +45,7 @@ describe('a read', () => {
     deliver(cluster, { to: 'n3', type: 'heartbeat-request' });
     deliver(cluster, { from: 'n3', type: 'heartbeat-response' });
     expect(cluster.node('n1').reads).toEqual([{ id: 1, index: 1 }]);
-    // It is answered once, however many more answers come.
+    // The read is answered only once, however many more heartbeat responses arrive.
     cluster.stabilize();
     beat(cluster, 'n1');
     expect(cluster.node('n1').reads).toHaveLength(1);
@@ -86,7 +86,7 @@ describe('a read', () => {
     expect(ask(cluster, 'n1', 1, 107)).toEqual([{ type: 'read-ready', id: 1, index: 1 }]);
     expect(only(ask(cluster, 'n1', 2, 108), 'read-ready')).toEqual([]);
     expect(cluster.network.filter(fits({ type: 'heartbeat-request' }))).toHaveLength(2);
-    // A follower's read goes to the leader, lease or not.
+    // A follower's read goes to the leader, even with leases.
     cluster.drop();
     ask(cluster, 'n2', 1, 101);
     expect(cluster.network.map(({ message }) => message.type)).toEqual(['read-request']);
@@ -116,7 +116,7 @@ describe('a read', () => {
     expect(only(effects, 'reads-refused')).toMatchObject([{ leader: 'n2' }]);
   });
 
-  it('on who knows no leader is refused at once', () => {
+  it('on a node that knows no leader is refused at once', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     expect(ask(cluster, 'n1', 1)).toEqual([{ type: 'reads-refused', id: 1, leader: null }]);
   });
@@ -142,7 +142,7 @@ describe('a read', () => {
 });
 
 describe('reads while the members change', () => {
-  /** n1 asks for the removal of n2; the read is asked for when the joint configuration is on its way to n2. */
+  /** n1 begins to remove n2. The read is requested while the joint configuration is in flight to n2. */
   function shrinking(): ScriptedCluster {
     const cluster = ledByN1({ size: 2 });
     change(cluster, 'n1', '-n2');
@@ -183,7 +183,7 @@ describe('reads while the members change', () => {
     cluster.crash('n3');
     change(cluster, 'n1', '-n2');
     stabilizeAmong(cluster, 'n1', 'n2');
-    // n2 is gone from the voters; n3 and n1 remain, and n3 is silent.
+    // The joint configuration is in effect. Its new voters are n1 and n3, and n3 is silent.
     const { configuration, commit } = cluster.node('n1').view;
     expect([configuration.voters, configuration.outgoing]).toEqual([
       ['n1', 'n3'],

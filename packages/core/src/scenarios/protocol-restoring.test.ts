@@ -17,7 +17,7 @@ function metaAt(index: number, term: number, of: Configuration = MEMBERS): Snaps
   return { ...at(index, term), id: `s${index}`, configuration: of };
 }
 
-/** Gives n1 a snapshot of n2, which leads term 2. */
+/** Gives n1 a snapshot from n2, which leads term 2. */
 function give(cluster: ScriptedCluster, meta: SnapshotMeta): boolean {
   const { id } = cluster.node('n2');
   const taken = cluster.node('n1').receiveSnapshot(id, at(1, 2).term, meta, stateOf(meta.index));
@@ -54,7 +54,7 @@ describe('a received snapshot', () => {
     });
   });
 
-  it('throws away a log that does not hold its position, whole', () => {
+  it("discards the whole log if the log does not contain the snapshot's position", () => {
     const cluster = new ScriptedCluster({
       size: 3,
       limits: QUICK,
@@ -139,7 +139,7 @@ describe('a received snapshot', () => {
     expect(cluster.node('n1').view.role).toBe('leader');
   });
 
-  it('whose write the crash interrupts was never there', () => {
+  it('leaves no trace if a crash interrupts its write', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK, disks: { n1: diskOf([1, 1], 1) } });
     give(cluster, metaAt(11, 1));
     cluster.crash('n1');

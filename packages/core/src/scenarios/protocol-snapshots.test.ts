@@ -44,7 +44,7 @@ function deliverWhile(cluster: ScriptedCluster): void {
 
 const MEMBERS = configuration(names('n1', 'n2', 'n3'));
 
-describe('the log after a snapshot that a follower is sent', () => {
+describe("the leader's log after a snapshot that it sends to a follower", () => {
   /** n1 writes an entry and takes a snapshot. Returns its first stored entry afterwards. */
   function compactAgain(cluster: ScriptedCluster): number {
     cluster.propose('n1', 'more');
@@ -53,25 +53,25 @@ describe('the log after a snapshot that a follower is sent', () => {
     return cluster.node('n1').view.firstStored;
   }
 
-  it('is kept through four more snapshots of the leader, and no longer for a follower that does not gain', () => {
+  it('is kept through only four more snapshots of the leader if the follower does not reduce its lag', () => {
     const cluster = behind(1);
     expect(Array.from({ length: 5 }, () => compactAgain(cluster))).toEqual([5, 5, 5, 5, 10]);
   });
 
-  it('is kept through any number of them for a follower that gains', () => {
+  it('is kept through any number of snapshots if the follower reduces its lag', () => {
     const retention = new LogRetention(100);
     for (let count = 1; count < 50; count++)
       expect(retention.outlasts(100 + 50 * count + 100, 100 + 51 * count, 1)).toBe(true);
     expect(retention.outlasts(3_000, 3_000, 1)).toBe(false);
   });
 
-  it('is kept through any number of them while the follower lags less than a slow one may', () => {
+  it("is kept through any number of snapshots while the follower's lag is within the limit for slow followers", () => {
     const retention = new LogRetention(100);
     const outlasted = Array.from({ length: 20 }, (_, count) => retention.outlasts(110 + 10 * count, 0, 100));
     expect(outlasted.indexOf(false)).toBe(14);
   });
 
-  it('is compacted once the follower has it, without another snapshot', () => {
+  it('is compacted once the follower has received it, without waiting for another snapshot', () => {
     const cluster = behind(1);
     compactAgain(cluster);
     cluster.transferSnapshot('n1');
@@ -82,7 +82,7 @@ describe('the log after a snapshot that a follower is sent', () => {
     expect(cluster.node('n1').view.firstStored).toBe(7);
   });
 
-  it('is compacted once the follower is gone, and not at its first silence', () => {
+  it('is compacted once the follower counts as gone, but not after a short silence', () => {
     const cluster = behind(1);
     compactAgain(cluster);
     const firstStoredAfter = (ticks: number): number => {
@@ -97,7 +97,7 @@ describe('the log after a snapshot that a follower is sent', () => {
   });
 });
 
-describe('a follower that lacks what is compacted', () => {
+describe('a follower that needs compacted entries', () => {
   it('is sent a snapshot, and no append before that has ended', () => {
     const cluster = behind();
     expect(cluster.node('n1').snapshotRequests).toEqual([{ to: 'n3', term: 1 }]);
@@ -147,18 +147,18 @@ describe('a follower that lacks what is compacted', () => {
 
   it('whose own log turns out to reach far enough gets appends, though the snapshot is still on its way', () => {
     const cluster = behind();
-    // An answer to an append of long ago, that says more than what was known.
+    // A late answer to an old append shows that the follower has more entries than the leader knew.
     hearRaw(cluster, 'n1', 'n3', { type: 'append-accepted', term: 1, match: 4, round: 0 });
     expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({ state: 'replicate', match: 4 });
     expect(
       cluster.network.filter(fits({ to: 'n3', type: 'append-request' })).map(({ message }) => message),
     ).toMatchObject([{ previous: at(4, 1) }]);
-    // That the snapshot failed meanwhile changes nothing.
+    // A failure of the snapshot transfer now changes nothing.
     cluster.step('n1', { type: 'snapshot-sent', to: cluster.node('n3').id, meta: null, ok: false });
     expect(peerOf(cluster, 'n1', 'n3').state).toBe('replicate');
   });
 
-  it('whose log reaches not far enough still gets the snapshot', () => {
+  it('still gets the snapshot if its log turns out to be longer, but not long enough', () => {
     const cluster = behind();
     hearRaw(cluster, 'n1', 'n3', { type: 'append-accepted', term: 1, match: 3, round: 0 });
     expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({ state: 'snapshot', match: 3 });
@@ -232,7 +232,7 @@ describe('a follower that lacks what is compacted', () => {
   });
 });
 
-describe('an own snapshot', () => {
+describe("a node's own snapshot", () => {
   it('lets the log be compacted, but for what is to stay behind it', () => {
     for (const keepEntries of [0, 2, 100]) {
       const cluster = ledByN1({ limits: { keepEntries, keepEntriesForSlow: 0 } });
@@ -282,7 +282,7 @@ describe('an own snapshot', () => {
     });
   });
 
-  it('that is not newer than the one before changes nothing', () => {
+  it('changes nothing if it is not newer than the previous snapshot', () => {
     const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();

@@ -5,7 +5,9 @@ import { RaftLog } from '../raft/log.ts';
 import { logIndex } from '../raft/types.ts';
 import { at, commandAt } from '../testing/internal/scripting.ts';
 
-/** 3/3 is compacted away; 4/4, 5/5 and 6/6 are there, of three bytes each. */
+/**
+ * The log is compacted up to index 3. It holds entries 4, 5 and 6, each with three bytes and a term equal to its index.
+ */
 function log(): RaftLog {
   return new RaftLog(
     at(3, 3),
@@ -86,7 +88,7 @@ describe('the log', () => {
     expect(() => some.append([commandAt(9, 6)])).toThrow(InvariantError);
   });
 
-  it('is truncated from anywhere in it, and no further', () => {
+  it('can be truncated from any of its indexes, but not from before its first entry', () => {
     for (const [from, last] of [
       [4, at(3, 3)],
       [5, at(4, 4)],
@@ -110,12 +112,12 @@ describe('the log', () => {
     }
   });
 
-  it('refuses to begin with entries that do not follow one another', () => {
+  it('cannot be created from entries that are not consecutive', () => {
     expect(() => new RaftLog(at(3, 3), [commandAt(5, 5)])).toThrow(InvariantError);
     expect(() => new RaftLog(at(3, 3), [commandAt(4, 4), commandAt(6, 4)])).toThrow(InvariantError);
   });
 
-  it('gives out copies of its order: what it gave out does not change with it', () => {
+  it('returns slices that do not change when the log changes later', () => {
     const some = log();
     const before = some.slice(4, 6, 100);
     some.truncateFrom(logIndex(5));

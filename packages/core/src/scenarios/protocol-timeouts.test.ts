@@ -22,7 +22,7 @@ describe('election timeouts', () => {
   const random = new SeededRandom(1);
   const ids = names('n1', 'n2', 'n3', 'n4', 'n5');
 
-  /** How many ticks each node of a new cluster waits before it asks for pre-votes, as what it is. */
+  /** How many ticks each node of a new cluster waits in the given role before it asks for pre-votes. */
   function timeouts(role: 'follower' | 'candidate'): number[] {
     return ids.map((id) => {
       const bootstrap = configuration(ids);
@@ -52,7 +52,8 @@ describe('election timeouts', () => {
       const shortest = Math.min(...drawn);
       if (drawn.filter((ticks) => ticks === shortest).length > 1) conflicts++;
     }
-    // Five draws from ten equally likely ones have their least one twice in 23 of 100 cases.
+    // Among five random draws from ten equally likely values, the smallest value occurs more than once in 23 % of the
+    // cases.
     expect(conflicts / CLUSTERS).toBeLessThan(0.33);
   });
 
@@ -70,7 +71,7 @@ describe('election timeouts', () => {
 });
 
 describe('the wait between elections', () => {
-  /** The least wait, in election timeouts, that the timer's draw of `ticks` can come from. */
+  /** The backoff factor, in election timeouts, that a random wait of `ticks` must have been based on. */
   function backoffOf(ticks: number): number {
     return 2 ** Math.floor(Math.log2(ticks / 10));
   }
@@ -84,7 +85,7 @@ describe('the wait between elections', () => {
     expect(waits).toEqual([1, 2, 4, 8, 8, 8]);
   });
 
-  it('grows on a voter too, and is the election timeout again once a leader is heard', () => {
+  it('grows on a voter too, and returns to one election timeout once the voter hears from a leader', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n2', 'n3');
     for (const term of [2, 3, 4])
@@ -103,7 +104,7 @@ describe('the wait between elections', () => {
   });
 });
 
-describe('a follower whose way to the leader broke', () => {
+describe('a follower whose connection to the leader broke', () => {
   const limits = { heartbeatTicks: 3, electionTicks: 40 };
 
   function hearLeader(cluster: ScriptedCluster): void {
@@ -111,14 +112,14 @@ describe('a follower whose way to the leader broke', () => {
     cluster.stabilize();
   }
 
-  /** How many ticks of silence it takes until n2 asks for pre-votes, once it has lost its way to `peer`. */
+  /** How many ticks of silence pass until n2 asks for pre-votes, after its connection to `peer` has broken. */
   function patience(cluster: ScriptedCluster, peer: string): number {
     hearLeader(cluster);
     cluster.step('n2', { type: 'unreachable', peer: cluster.node(peer).id });
     return tickUntil(cluster, 'n2', () => cluster.node('n2').view.role === 'pre-candidate');
   }
 
-  it('waits for two to four heartbeats, as chance will have it', () => {
+  it('waits for a random time of two to four heartbeat intervals', () => {
     const seen = new Set<number>();
     for (let seed = 1; seed <= 100; seed++) seen.add(patience(ledByN1({ limits, seed }), 'n1'));
     expect([...seen].sort((a, b) => a - b)).toEqual([6, 7, 8, 9, 10, 11]);
@@ -130,7 +131,7 @@ describe('a follower whose way to the leader broke', () => {
     expect(ticksUntilNextAttempt(cluster, 'n2')).toBeGreaterThanOrEqual(40);
   });
 
-  it('is supported by one that lost it as well, and by no other', () => {
+  it('gets pre-votes only from nodes that have lost their connection to the leader too', () => {
     const cluster = ledByN1({ limits, size: 5 });
     cluster.crash('n1');
     cluster.step('n3', { type: 'unreachable', peer: cluster.node('n1').id });
@@ -144,7 +145,7 @@ describe('a follower whose way to the leader broke', () => {
     ]);
   });
 
-  it('waits as long as ever once it has heard the leader again', () => {
+  it('waits for the full election timeout once it has heard from the leader again', () => {
     const cluster = ledByN1({ limits });
     cluster.step('n2', { type: 'unreachable', peer: cluster.node('n1').id });
     hearLeader(cluster);
@@ -152,11 +153,11 @@ describe('a follower whose way to the leader broke', () => {
     expect(cluster.node('n2').view).toMatchObject({ role: 'follower', leader: 'n1' });
   });
 
-  it('waits as long as ever where it lost somebody else', () => {
+  it('waits for the full election timeout if the broken connection was to another peer instead', () => {
     expect(patience(ledByN1({ limits }), 'n3')).toBeGreaterThanOrEqual(40);
   });
 
-  it('waits as long as ever where leaders rely on it', () => {
+  it('waits for the full election timeout if leases are used', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { ...limits, leaseMs: 300 } });
     for (const name of ['n2', 'n3']) cluster.tick(name, 40);
     tickUntil(cluster, 'n1', ({ view }) => view.role === 'pre-candidate');
@@ -164,7 +165,7 @@ describe('a follower whose way to the leader broke', () => {
     expect(patience(cluster, 'n1')).toBeGreaterThanOrEqual(40);
   });
 
-  it('never waits for longer than without', () => {
+  it('never waits longer than it would with an intact connection', () => {
     expect(patience(ledByN1({ limits: { heartbeatTicks: 30, electionTicks: 40 } }), 'n1')).toBeLessThan(80);
   });
 });

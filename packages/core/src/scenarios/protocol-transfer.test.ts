@@ -140,7 +140,7 @@ describe('a transfer', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', transferTo: null, votedFor: 'n2' });
   });
 
-  it('under way is over when the leader loses its majority, and a later term takes proposals again', () => {
+  it('in progress ends when the leader loses its majority, and proposals are accepted again in a later term', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n3');
     cluster.drop();
@@ -172,7 +172,7 @@ describe('a transfer', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', transferTo: null });
     change(cluster, 'n1', word);
     cluster.drop();
-    // The joint configuration is in effect: n2 only leaves, and may not lead any more.
+    // The joint configuration is in effect. n2 is only an outgoing voter, and may no longer become the leader.
     expect(cluster.node('n1').view.configuration).toMatchObject({
       voters: ['n1', 'n3'],
       outgoing: ['n1', 'n2', 'n3'],
@@ -180,7 +180,7 @@ describe('a transfer', () => {
     expect(transfer(cluster, 'n2')).toEqual([{ type: 'transfer-ended' }]);
   });
 
-  it('to who leaves as soon as a newcomer has caught up keeps the change waiting, and the heir goes on with it', () => {
+  it('in progress pauses a membership change that is waiting for a new voter, and the next leader completes the change', () => {
     const cluster = ledByN1({ spares: 1 });
     change(cluster, 'n1', '+n4', '-n1');
     cluster.stabilize(({ from }) => from !== 'n4');
@@ -229,7 +229,7 @@ describe('a transfer', () => {
     expect(cluster.node('n1').view.transferTo).toBeNull();
   });
 
-  it('to who cannot be reached does not keep the others from electing somebody later', () => {
+  it('to an unreachable node does not keep the other nodes from electing a leader later', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n2');
     cluster.drop();
@@ -240,7 +240,7 @@ describe('a transfer', () => {
   });
 });
 
-describe('the order to campaign', () => {
+describe("a leader's request to campaign", () => {
   it('is not followed by who is no member of the newest configuration it knows', () => {
     const cluster = ledByN1({ size: 3, spares: 1 });
     hearRaw(cluster, 'n4', 'n2', { type: 'timeout-now', term: 1, last: { index: 0, term: 0 } });
@@ -248,7 +248,7 @@ describe('the order to campaign', () => {
     expect(cluster.network.filter(fits({ from: 'n4' }))).toEqual([]);
   });
 
-  it('is not followed by who lacks what the leader has, or has it and has not stored it', () => {
+  it("is ignored by a node that has not received the leader's entries, or has not stored them yet", () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     const order = { type: 'timeout-now', term: 1, last: { index: 2, term: 1 } } as const;
@@ -262,7 +262,7 @@ describe('the order to campaign', () => {
     expect(cluster.node('n2').view).toMatchObject({ role: 'candidate', term: 2 });
   });
 
-  it('that comes late, in a newer term, is void', () => {
+  it('is ignored if it arrives late, in a newer term', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n2');
     const late = hold(cluster, { type: 'timeout-now' });
@@ -276,7 +276,7 @@ describe('the order to campaign', () => {
     expect(cluster.node('n2').view).toMatchObject({ role: 'follower', term, leader: 'n3' });
   });
 
-  it('may come twice: the heir stands once in each term', () => {
+  it('may arrive twice, but the receiver campaigns only once', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n2');
     const [order] = hold(cluster, { type: 'timeout-now' });

@@ -27,7 +27,7 @@ describe('a vote', () => {
       { to: candidate, message: { type: 'vote-response', term: 1, granted } },
     ]);
     expect(cluster.node('n1').view.votedFor).toBe(granted ? candidate : (votedFor ?? null));
-    // A vote that is new is stored before it is sent; one that was given before needs no second write.
+    // A new vote is stored before it is sent. A vote that was already given needs no second write.
     const writes = only(effects, 'persist').map(({ sequence }) => sequence);
     expect(writes).toHaveLength(granted && votedFor === undefined ? 1 : 0);
     expect(only(effects, 'send').map(({ after }) => after)).toEqual([writes[0] ?? 0]);
@@ -87,7 +87,7 @@ describe('a vote', () => {
     }
   });
 
-  // The voter's log ends with 2/2.
+  // The voter's log ends with entry 2 of term 2.
   const LASTS: readonly (readonly [index: number, term: number, granted: boolean])[] = [
     [0, 0, false],
     [1, 1, false],
@@ -108,13 +108,13 @@ describe('a vote', () => {
     }
   });
 
-  it('that was refused for the log still teaches the newer term', () => {
+  it("that is refused because of the candidate's log still makes the voter adopt the newer term", () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([2, 2], 3) } });
     hearRaw(cluster, 'n1', 'n2', { type: 'vote-request', term: 7, last: at(9, 1), transfer: false });
     expect(cluster.node('n1').view).toMatchObject({ term: 7, votedFor: null, role: 'follower' });
   });
 
-  it('that was given lets the voter wait a whole timeout anew', () => {
+  it("that is granted restarts the voter's election timeout", () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     cluster.tick('n1', 9);
     hearRaw(cluster, 'n1', 'n2', { type: 'vote-request', term: 1, last: at(0, 0), transfer: false });

@@ -18,10 +18,10 @@ async function isolate(leader: Member<Ledger, string>): Promise<void> {
   await cluster.run(5);
 }
 
-describe('too much that waits for its commit', () => {
+describe('a leader that limits its uncommitted bytes', () => {
   const node = { maxUncommittedBytes: 100 };
 
-  it('is refused before anything is appended, and taken again as soon as there is room', async () => {
+  it('refuses commands beyond the limit without appending them, and accepts commands again once it is below the limit', async () => {
     cluster = await ledgers(3, { node });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -45,7 +45,7 @@ describe('too much that waits for its commit', () => {
     expect(leader.machine.texts.filter((text) => text.startsWith('y'))).toHaveLength(1);
   });
 
-  it('takes one command that is larger than the limit when nothing waits, and no other beside it', async () => {
+  it('accepts one command that exceeds the limit if nothing is uncommitted, but no other command alongside it', async () => {
     cluster = await ledgers(3, { node });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -59,7 +59,7 @@ describe('too much that waits for its commit', () => {
     expect(large.outcome).toMatchObject({ ok: true });
   });
 
-  it('does not count what a leader no longer leads', async () => {
+  it('stops counting its uncommitted commands once it has lost leadership', async () => {
     cluster = await ledgers(3, { node });
     await one(cluster, 'first');
     const first = await cluster.elected();
@@ -76,12 +76,12 @@ describe('too much that waits for its commit', () => {
     expect(again.outcome).toMatchObject({ ok: true });
   });
 
-  it('is counted right by a leader whose log has what its predecessors did not commit', async () => {
+  it('counts correctly if its log has uncommitted entries from earlier leaders', async () => {
     cluster = await ledgers(3, { node: { maxUncommittedBytes: 200 } });
     await one(cluster, 'first');
     const first = await cluster.elected();
     const [heir = first, other = first] = cluster.followersOf(first);
-    // A hundred bytes of an earlier term reach the heir, and do not commit.
+    // A hundred bytes of commands from an earlier term reach the next leader, but do not commit.
     cluster.hub.watch = (_from, _to, { type }) => type !== 'append-accepted';
     for (let count = 0; count < 2; count++) {
       cluster.propose(first, `${count}`.repeat(50));
@@ -95,7 +95,7 @@ describe('too much that waits for its commit', () => {
     expect(leader.node?.metrics().uncommittedBytes, 'of its predecessor').toBe(100);
     const refused = await cluster.settled(cluster.propose(leader, 'y'.repeat(101)));
     expect(refused.outcome).toMatchObject(BUSY);
-    // As the answer to the entry that opens the term comes, so do a hundred bytes of this leader's own.
+    // Just before the first entry of the new term is acknowledged, the leader gets a hundred bytes of new commands.
     let released = false;
     cluster.hub.watch = (from, to, message) => {
       if (message.type !== 'append-accepted') return true;
@@ -112,7 +112,7 @@ describe('too much that waits for its commit', () => {
   });
 });
 
-/** Lets what was deferred wait: the state machine then takes `delayMs` for each batch of entries. */
+/** Delays deferred work, so that the state machine appears to take `delayMs` for each batch of entries. */
 class SlowTurns extends SkewedClock {
   readonly #clock: Clock;
   delayMs = 0;
@@ -128,7 +128,7 @@ class SlowTurns extends SkewedClock {
   }
 }
 
-describe('too much that waits to be applied', () => {
+describe('a leader with too many entries waiting to be applied', () => {
   const node = { maxUnappliedBytes: 10_000, maxUncommittedBytes: 1_000_000, forwardProposals: true };
   const turns = new Map<string, SlowTurns>();
 
@@ -141,7 +141,7 @@ describe('too much that waits to be applied', () => {
     return ledgers(size, { node, clock });
   }
 
-  /** Commits four thousand commands at one stroke, which this leader then takes most of a second to apply. */
+  /** Commits four thousand commands at once, which the leader then needs most of a second to apply. */
   async function overload(): Promise<Member<Ledger, string>> {
     const leader = await cluster.elected();
     for (let count = 0; count < 4_000; count++) cluster.propose(leader, 'x'.repeat(100));
@@ -151,7 +151,7 @@ describe('too much that waits to be applied', () => {
     return leader;
   }
 
-  it('is refused until the state machine has caught up', async () => {
+  it('refuses commands until the state machine has caught up', async () => {
     cluster = await start(1);
     const only = await overload();
     const { last } = only.node?.status() ?? {};
@@ -163,7 +163,7 @@ describe('too much that waits to be applied', () => {
     expect(after.outcome).toMatchObject({ ok: true, result: 'after' });
   });
 
-  it('holds up reads until they can be answered, and heartbeats not at all', async () => {
+  it('delays reads until they can be answered, but does not delay heartbeats', async () => {
     cluster = await start(3);
     const leader = await overload();
     const reading = cluster.read(leader);
@@ -178,7 +178,7 @@ describe('too much that waits to be applied', () => {
     expect(leader.node?.metrics().campaigns).toBe(1);
   });
 
-  it('is refused to followers that pass commands on as well', async () => {
+  it('also refuses commands that followers forward', async () => {
     cluster = await start(3);
     const leader = await cluster.elected();
     const [follower = leader] = cluster.followersOf(leader);
@@ -198,7 +198,7 @@ describe('too much that waits to be applied', () => {
 });
 
 describe('a log that runs out of space', () => {
-  it('stops commands, its own and those of followers, until there is space again', async () => {
+  it('makes the leader refuse commands, including forwarded commands, until there is space again', async () => {
     cluster = await ledgers(3, { node: { forwardProposals: true } });
     await one(cluster, 'first');
     const leader = await cluster.elected();

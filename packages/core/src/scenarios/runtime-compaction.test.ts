@@ -33,8 +33,8 @@ function installed({ events }: Server): number {
   return events.filter(({ type }) => type === 'snapshot-installed').length;
 }
 
-describe('what stays in the log behind a snapshot', () => {
-  it('is as many entries as was asked for, in memory and on disk', async () => {
+describe('the entries that stay in the log although a snapshot covers them', () => {
+  it('number as many as keepEntries, in memory and on disk', async () => {
     const [leader] = await cast({ snapshotEveryEntries: 10, keepEntries: 4, keepEntriesForSlow: 4 });
     await commit(25, 3);
     for (const member of cluster.members) {
@@ -48,7 +48,7 @@ describe('what stays in the log behind a snapshot', () => {
     expect(leader.machine.texts).toHaveLength(26);
   });
 
-  it('is more for a follower that answers but has a slow disk, which then needs no snapshot', async () => {
+  it('are more numerous for a responsive follower with a slow disk, which then needs no snapshot', async () => {
     const [leader, late] = await cast({ snapshotEveryEntries: 10, keepEntries: 2, keepEntriesForSlow: 100 });
     late.log.stuck = true;
     await commit(45, 2);
@@ -58,12 +58,12 @@ describe('what stays in the log behind a snapshot', () => {
     late.log.unstick();
     await cluster.until(() => late.machine.texts.length === 46);
     expect(installed(late)).toBe(0);
-    // Once it is there, the next snapshot takes it all away.
+    // Once the follower has caught up, the next snapshot removes the extra entries.
     await commit(12, 3);
     expect(firstStored(leader)).toBeGreaterThan(40);
   });
 
-  it('is not more than a limit for it, after which it gets a snapshot', async () => {
+  it('are limited by keepEntriesForSlow, beyond which a slow follower gets a snapshot', async () => {
     const [leader, late] = await cast({ snapshotEveryEntries: 10, keepEntries: 2, keepEntriesForSlow: 15 });
     cluster.hub.watch = (_from, to, { type }) => to !== late.id || type !== 'append-request';
     await commit(45, 2);
@@ -75,7 +75,7 @@ describe('what stays in the log behind a snapshot', () => {
     expect(installed(late)).toBe(1);
   });
 
-  it('is nothing for a follower that does not answer', async () => {
+  it('do not increase for a follower that does not answer', async () => {
     const [leader, late] = await cast({
       snapshotEveryEntries: 10,
       keepEntries: 2,
@@ -91,7 +91,7 @@ describe('what stays in the log behind a snapshot', () => {
     expect(installed(late)).toBeGreaterThan(0);
   });
 
-  it('is bounded by bytes as well, with large commands', async () => {
+  it('stay few if commands are large, because snapshots are also triggered by bytes', async () => {
     const [leader] = await cast({ snapshotEveryEntries: 1_000, snapshotEveryBytes: 10_000, keepEntries: 1 });
     for (let count = 0; count < 30; count++) await one(cluster, 'x'.repeat(3_000));
     await cluster.run(50);
@@ -100,7 +100,7 @@ describe('what stays in the log behind a snapshot', () => {
     expect(leader.node?.metrics().snapshotsTaken).toBeGreaterThanOrEqual(6);
   });
 
-  it('need not be anything: a leader without a single entry brings a stranger up to date', async () => {
+  it('may be none at all, and a leader with an empty log still brings a new member up to date', async () => {
     const [leader] = await cast({ snapshotEveryEntries: 1_000, keepEntries: 0, keepEntriesForSlow: 0 });
     await commit(20, 3);
     await leader.node?.takeSnapshot();
@@ -114,7 +114,7 @@ describe('what stays in the log behind a snapshot', () => {
     expect(newcomer.machine.lines).toEqual(leader.machine.lines);
   });
 
-  it('outlives a restart as it was', async () => {
+  it('are the same after a restart', async () => {
     const [leader, late] = await cast({ snapshotEveryEntries: 10, keepEntries: 4, keepEntriesForSlow: 4 });
     await commit(25, 3);
     const before = firstStored(late);

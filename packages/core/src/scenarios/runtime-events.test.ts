@@ -11,7 +11,10 @@ afterEach(() => cluster.stop());
 
 type Type = NodeEvent['type'];
 
-/** Every kind of event there is: a new one does not compile until it is here, and is then missed by the run below. */
+/**
+ * Every type of event. A new type causes a compile error until it is added here, and the test below then fails until
+ * the run produces that event.
+ */
 const TYPES: Record<Type, true> = {
   started: true,
   role: true,
@@ -41,9 +44,9 @@ function of<Wanted extends Type>(
   );
 }
 
-/** A little of everything that happens to a cluster. */
+/** Runs a cluster through a scenario that produces every type of event. */
 async function eventfulRun(): Promise<void> {
-  // There is no room for any node's first snapshot.
+  // The first snapshot of each node fails for lack of space.
   const snapshots = (): FullSnapshotStore => new FullSnapshotStore(1);
   cluster = await ledgers(3, {
     snapshots,
@@ -53,7 +56,8 @@ async function eventfulRun(): Promise<void> {
   const leader = await cluster.elected();
   const [heir = leader, other = leader] = cluster.followersOf(leader);
   await cluster.transfer(leader, heir);
-  // Commands that only the one has that is cut off, and then a follower that misses a snapshot.
+  // First the leader is cut off with a command that no other node has. Then it is cut off as a follower, for so long
+  // that it needs a snapshot.
   cluster.hub.cut.add(heir.id);
   cluster.propose(heir, 'lost');
   await one(cluster, 'second', 2);
@@ -97,7 +101,7 @@ function isGrowing(numbers: readonly number[]): boolean {
 }
 
 describe('the events of a node', () => {
-  it('tell of everything that happens, in an order that makes sense', async () => {
+  it('report everything that happens, in a consistent order', async () => {
     await eventfulRun();
     const seen = new Set(cluster.members.flatMap(({ events }) => events.map(({ type }) => type)));
     expect([...seen].sort()).toEqual(Object.keys(TYPES).sort());
@@ -152,7 +156,7 @@ describe('the events of a node', () => {
     }
   }
 
-  it('are enough to draw the picture that the node itself would show', async () => {
+  it("are enough to reconstruct the node's status", async () => {
     cluster = await ledgers(3);
     for (let count = 0; count < 10; count++) await one(cluster, `${count}`);
     const leader = await cluster.elected();
@@ -200,7 +204,7 @@ describe('the events of a node', () => {
     expect(of(leader.events, 'progress').length).toBe(quiet);
   });
 
-  it('go to whoever subscribed, from then on, until they do not want them any more', async () => {
+  it('reach a subscriber from when it subscribes until it unsubscribes', async () => {
     cluster = await ledgers(3);
     const leader = await cluster.elected();
     const heard: NodeEvent[] = [];

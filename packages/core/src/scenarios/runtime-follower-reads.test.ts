@@ -45,7 +45,7 @@ describe('reads on followers', () => {
     expect(follower.machine.texts).toContain('x');
   });
 
-  it('of one moment share one request', async () => {
+  it('share one request if they are made at the same time', async () => {
     const [, follower] = await cast();
     cluster.hub.resetTraffic();
     const readings = Array.from({ length: 20 }, () => cluster.read(follower));
@@ -53,7 +53,7 @@ describe('reads on followers', () => {
     expect(cluster.hub.traffic.byType['read-request']).toBe(1);
   });
 
-  it('are asked for again, under another name, when the request or its answer is lost', async () => {
+  it('are requested again, with a new id, when the request or its answer is lost', async () => {
     const [, follower] = await cast();
     const names: number[] = [];
     cluster.hub.watch = (_from, _to, message) => {
@@ -99,7 +99,7 @@ describe('reads on followers', () => {
     for (const { outcome } of readings) expect(outcome).toMatchObject({ ok: false });
   });
 
-  it('are refused where nobody is known to lead, and when the leader changes', async () => {
+  it('are refused if no leader is known, and when the leader changes', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.watch = (_from, _to, { type }) => type !== 'read-response';
     const reading = cluster.read(follower);

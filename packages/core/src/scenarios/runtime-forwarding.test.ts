@@ -21,7 +21,7 @@ const UNKNOWN = { ok: false, error: { code: 'outcome_unknown', retryable: false 
 
 interface Cast {
   readonly leader: Server;
-  /** The one that passes commands on. */
+  /** The follower that forwards commands. */
   readonly follower: Server;
   readonly other: Server;
 }
@@ -35,7 +35,10 @@ async function cast(node: object = {}): Promise<Cast> {
   return { leader, follower, other };
 }
 
-/** What becomes of messages of one type; the others go on as before. */
+/**
+ * Intercepts the messages of one type, and delivers such a message only if `take` returns true. Other messages are
+ * delivered as usual.
+ */
 function divert(
   type: Message['type'],
   take: (from: Server['id'], to: Server['id'], message: Message) => boolean,
@@ -47,8 +50,8 @@ function timesApplied(text: string): number {
   return Math.max(...cluster.members.map(({ machine }) => machine.texts.filter((t) => t === text).length));
 }
 
-describe('commands that a follower passes on', () => {
-  it('are answered by the state machine of the follower itself, in their order', async () => {
+describe('commands that a follower forwards', () => {
+  it("are answered in order by the follower's own state machine", async () => {
     const { follower } = await cast();
     const texts = ['a', 'b', 'c', 'd'];
     const asked = texts.map((text) => cluster.propose(follower, text));
@@ -61,7 +64,7 @@ describe('commands that a follower passes on', () => {
     expect(follower.machine.texts, 'applied here by the time it is answered').toEqual(['first', ...texts]);
   });
 
-  it('are answered before the next heartbeat, also where others held them a moment earlier', async () => {
+  it('are answered before the next heartbeat, even if they commit just before the follower acknowledges them', async () => {
     const { leader, follower } = await cast({ heartbeatMs: 400, electionTimeoutMs: 2_000 });
     divert('append-accepted', (from, to, message) => {
       if (from === follower.id) cluster.hub.deliver(from, to, message, 2);
@@ -73,7 +76,7 @@ describe('commands that a follower passes on', () => {
     expect(asked.outcome).toMatchObject({ ok: true });
   });
 
-  it('end in doubt, once, when the answer is lost, and may have been executed', async () => {
+  it('fail once with outcome_unknown if the answer is lost, although they may have been executed', async () => {
     const { follower } = await cast();
     divert('propose-accepted', () => false);
     const asked = cluster.propose(follower, 'x');
@@ -83,7 +86,7 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('x')).toBe(1);
   });
 
-  it('end in doubt, once, when the request is lost', async () => {
+  it('fail once with outcome_unknown if the request is lost', async () => {
     const { follower } = await cast();
     divert('propose-request', () => false);
     const asked = cluster.propose(follower, 'x');
@@ -110,7 +113,7 @@ describe('commands that a follower passes on', () => {
     expect(leader.node?.metrics().ignored.repeated).toBe(2);
   });
 
-  it('are executed once when the request comes again to the next leader', async () => {
+  it('are executed only once if a duplicate of the request reaches the next leader', async () => {
     const { leader, follower, other } = await cast();
     const kept: Message[] = [];
     divert('propose-request', (_from, _to, message) => {
@@ -127,7 +130,7 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('x')).toBe(1);
   });
 
-  it('are answered once when the answer is slower than the entry itself, and comes twice', async () => {
+  it("are answered only once if the leader's answer arrives twice, and later than the entry itself", async () => {
     const { follower } = await cast();
     divert('propose-accepted', (from, to, message) => {
       for (const delay of [300, 310]) cluster.hub.deliver(from, to, message, delay);
@@ -141,7 +144,7 @@ describe('commands that a follower passes on', () => {
     expect(asked).toMatchObject({ outcome: { ok: true, result: 'x' }, settled: 1 });
   });
 
-  it('end in doubt, once, when another leader comes before the answer', async () => {
+  it('fail once with outcome_unknown if the leader changes before the answer arrives', async () => {
     const { leader, follower } = await cast();
     divert('propose-accepted', (from, to, message) => {
       cluster.hub.deliver(from, to, message, 450);
@@ -156,7 +159,10 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('x')).toBe(1);
   });
 
-  /** The leader takes three commands and says so, and is cut off before any other node has them. */
+  /**
+   * The leader appends three commands and tells the follower so, and is then cut off before any other node has the
+   * entries.
+   */
   async function takenAndLost(): Promise<readonly ReturnType<typeof cluster.propose>[]> {
     const { leader, follower } = await cast();
     let answered = false;
@@ -172,7 +178,7 @@ describe('commands that a follower passes on', () => {
     return asked;
   }
 
-  it('have certainly not been executed when others took their places, and say so', async () => {
+  it('fail as retryable if other entries took their indexes, because they certainly were not executed', async () => {
     const [x, ...others] = await takenAndLost();
     for (let count = 0; count < 5; count++) await one(cluster, `${count}`, 2);
     await cluster.run(1_000);
@@ -188,15 +194,16 @@ describe('commands that a follower passes on', () => {
     for (const text of ['x', 'y', 'z']) expect(timesApplied(text)).toBe(0);
   });
 
-  // A batch in which there is no command is taken for a snapshot, after which the node cannot tell.
-  it('say so where the next leader opened its term in their place, too', async () => {
+  // Applying a batch without commands must not be mistaken for restoring a snapshot, which would make the outcome
+  // unknown.
+  it("also fail as retryable if the next leader's no-op entry took their index", async () => {
     const [x] = await takenAndLost();
     await one(cluster, 'next', 2);
     await cluster.run(1_000);
     expect(x?.outcome).toMatchObject({ ok: false, error: { retryable: true } });
   });
 
-  it('are not waited for for ever when the next leader has nothing in their places', async () => {
+  it('fail instead of waiting forever if the next leader has no entries at their indexes', async () => {
     const asked = await takenAndLost();
     await cluster.run(10_000);
     for (const { outcome, settled } of asked) {
@@ -208,7 +215,7 @@ describe('commands that a follower passes on', () => {
     }
   });
 
-  it('end in doubt when nobody is heard of who could say what became of them', async () => {
+  it('fail with outcome_unknown if the follower hears from no leader that could tell their outcome', async () => {
     const { leader, follower } = await cast();
     let isTaken = false;
     cluster.hub.watch = (_from, to, { type }) => {
@@ -226,7 +233,7 @@ describe('commands that a follower passes on', () => {
     expect(asked).toMatchObject({ outcome: UNKNOWN, settled: 1 });
   });
 
-  it('end in doubt when a snapshot comes in the place of the entry', async () => {
+  it('fail with outcome_unknown if a snapshot arrives instead of their entries', async () => {
     const { leader, follower } = await cast({
       snapshotEveryEntries: 5,
       keepEntries: 0,
@@ -264,7 +271,7 @@ describe('commands that a follower passes on', () => {
     expect(asked.outcome).toMatchObject({ ok: false, error: { code: 'busy', retryable: true } });
   });
 
-  it('end in doubt when the follower stops', async () => {
+  it('fail with outcome_unknown if the follower stops', async () => {
     const { follower } = await cast();
     divert('propose-request', () => false);
     const asked = cluster.propose(follower, 'x');
@@ -274,7 +281,7 @@ describe('commands that a follower passes on', () => {
     expect(asked).toMatchObject({ outcome: UNKNOWN, settled: 1 });
   });
 
-  it('of a follower that started anew are not taken for those it passed on before', async () => {
+  it('after a restart are not mistaken for duplicates of the commands that it forwarded before the restart', async () => {
     const { follower } = await cast();
     for (const text of ['a', 'b', 'c']) {
       const asked = await cluster.settled(cluster.propose(follower, text));
@@ -287,7 +294,7 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('d')).toBe(1);
   });
 
-  it('are not answered by what was said to the follower before it started anew', async () => {
+  it('are not settled by an answer that was sent to the follower before it restarted', async () => {
     const { follower } = await cast();
     let late: (() => void) | null = null;
     divert('propose-accepted', (from, to, message) => {
@@ -310,7 +317,7 @@ describe('commands that a follower passes on', () => {
     expect(timesApplied('after')).toBe(0);
   });
 
-  it('are refused at once where nobody is known to lead, or nothing is to be passed on', async () => {
+  it('are refused at once if no leader is known', async () => {
     const { leader, follower, other } = await cast();
     cluster.hub.partition([leader.id], [follower.id], [other.id]);
     await cluster.run(2_000);
@@ -318,7 +325,7 @@ describe('commands that a follower passes on', () => {
     expect(asked.outcome).toMatchObject({ ok: false, error: { code: 'not_leader', leader: null } });
   });
 
-  it('are counted as taken by the leader', async () => {
+  it("are counted as proposed in the leader's metrics", async () => {
     const { leader, follower } = await cast();
     const before = leader.node?.metrics();
     await cluster.settled(cluster.propose(follower, 'xyz'));
@@ -328,14 +335,14 @@ describe('commands that a follower passes on', () => {
   });
 });
 
-describe('what a follower remembers of what was applied, for answers that are late', () => {
+describe("the results that a follower keeps in case the leader's answer is late", () => {
   const entry = (index: number): Entry => {
     return { index: logIndex(index), term: term(1), kind: 'command', data: new Uint8Array(0) };
   };
   setFlagsFromString('--expose-gc');
   const collectGarbage = runInNewContext('gc') as () => void;
 
-  it('is no more than a late answer can ask for, however many commands are passed on', async () => {
+  it('are freed once no late answer can need them, however many commands are forwarded', async () => {
     const forwarded = new ForwardedProposals<object>();
     const results: WeakRef<object>[] = [];
     forwarded.asked(0, [() => undefined]);
@@ -346,7 +353,7 @@ describe('what a follower remembers of what was applied, for answers that are la
       forwarded.applied(entry(index), result);
       forwarded.appended(index - 1, logIndex(index), term(1), logIndex(index));
     }
-    // What a weak reference was made for lives at least until the task ends that made it.
+    // The target of a weak reference stays alive at least until the end of the task that created the reference.
     await new Promise((resolve) => setImmediate(resolve));
     collectGarbage();
     expect(results.filter((result) => result.deref() !== undefined).length).toBeLessThan(10);

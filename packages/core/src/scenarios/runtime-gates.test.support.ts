@@ -25,10 +25,10 @@ export class Gate {
   }
 }
 
-/** Takes as long to write a snapshot of its own as its gate is closed. */
+/** A store that blocks the writing of the node's own snapshots while its gate is closed. */
 export class GatedSnapshotStore extends MemorySnapshotStore {
   readonly gate: Gate;
-  /** Those that were received whole, in their order. */
+  /** The snapshots that were received completely, in order. */
   readonly arrived: SnapshotMeta[] = [];
   writes = 0;
 
@@ -62,7 +62,7 @@ export class GatedSnapshotStore extends MemorySnapshotStore {
   }
 }
 
-/** A store that has no room for the next snapshots. */
+/** A store that refuses the next snapshots for lack of space. */
 export class FullSnapshotStore extends MemorySnapshotStore {
   refuses: number;
   refusals = 0;
@@ -79,11 +79,11 @@ export class FullSnapshotStore extends MemorySnapshotStore {
   }
 }
 
-/** Takes as long to restore a snapshot as its gate is closed. */
+/** A ledger that blocks the restoring of a snapshot while its gate is closed. */
 export class GatedLedger extends Ledger {
   readonly gate = new Gate();
   restores = 0;
-  /** How many were ever restored at the same time. */
+  /** The highest number of restores that ever ran at the same time. */
   mostAtOnce = 0;
   #atOnce = 0;
 

@@ -12,7 +12,7 @@ afterEach(async () => {
 
 const NEWCOMERS = ['n2', 'n3', 'n4', 'n5'].map(nodeId);
 
-/** Changes the members, asking the current leader until it is so. */
+/** Changes the membership, and retries with the current leader until the change is complete. */
 async function change(type: 'add-voter' | 'remove', ids: readonly string[]): Promise<void> {
   const isDone = (): boolean => {
     const { configuration } = cluster.leader?.node?.status() ?? {};
@@ -29,7 +29,7 @@ async function change(type: 'add-voter' | 'remove', ids: readonly string[]): Pro
   expect(isDone(), `${type} ${ids.join(' ')}`).toBe(true);
 }
 
-/** Clients append and read all the while. */
+/** Runs `grow` while clients continuously append and read. */
 async function whileServing(grow: () => Promise<void>): Promise<number> {
   let over = false;
   const client = async (clerk: Clerk): Promise<void> => {
@@ -61,7 +61,7 @@ async function growAndShrink(weather?: Weather): Promise<void> {
     const five = cluster.leader?.node?.status();
     expect([...(five?.voters ?? [])].sort()).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
     await cluster.run(300);
-    // Two may be away now.
+    // The cluster now tolerates the absence of two nodes.
     const away = cluster.members.filter((member) => member !== cluster.leader).slice(0, 2);
     for (const { id } of away) cluster.hub.cut.add(id);
     await cluster.run(300);
@@ -71,7 +71,7 @@ async function growAndShrink(weather?: Weather): Promise<void> {
     await change('remove', ['n2', 'n5']);
     expect(cluster.leader?.node?.status().voters).toEqual(['n3']);
     await cluster.run(100);
-    // The others may go for good.
+    // The removed nodes can now stop permanently.
     for (const member of cluster.members) if (member.id !== 'n3') await cluster.crash(member);
     await cluster.run(200);
   });
@@ -80,8 +80,8 @@ async function growAndShrink(weather?: Weather): Promise<void> {
   expect(cluster.member('n3').machine.get('k').length).toBeGreaterThan(50);
 }
 
-describe('a cluster that grows from one node to five and shrinks back to another one', () => {
-  it('serves all the while: what was acknowledged stays, and every read is linearizable', async () => {
+describe('a cluster that grows from one node to five and then shrinks to a different single node', () => {
+  it('keeps serving throughout, loses no acknowledged write, and answers every read linearizably', async () => {
     await growAndShrink();
     const installed = cluster.members.flatMap(({ events }) =>
       events.filter(({ type }) => type === 'snapshot-installed'),
@@ -89,7 +89,7 @@ describe('a cluster that grows from one node to five and shrinks back to another
     expect(installed.length, 'newcomers begin with a snapshot').toBeGreaterThanOrEqual(4);
   });
 
-  it('does so on an unreliable network, too', async () => {
+  it('keeps serving correctly on an unreliable network too', async () => {
     await growAndShrink(ROUGH);
   });
 });

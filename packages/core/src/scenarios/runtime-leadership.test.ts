@@ -28,7 +28,7 @@ async function timeUntil(condition: () => boolean): Promise<number> {
   return cluster.clock.monotonicNow() - begin;
 }
 
-/** What a node told of hand-overs, in order. */
+/** The leadership transfer events that a node has emitted, in order. */
 function transfers({ events }: Server): readonly string[] {
   return events.flatMap((event) => {
     if (event.type === 'transfer-started') return [`to ${event.to}`];
@@ -41,7 +41,7 @@ function leads(member: Server): boolean {
 }
 
 describe('stepping down', () => {
-  it('makes the follower that is furthest lead at once, and settles what was under way', async () => {
+  it('makes the most up-to-date follower the leader at once, and settles the pending proposals', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(other.id);
     await cluster.settled(cluster.propose(leader, 'x'));
@@ -64,7 +64,7 @@ describe('stepping down', () => {
     expect(leader.node?.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('leaves a cluster without a leader no longer than an election takes, if nobody can take over', async () => {
+  it('leaves the cluster without a leader only until the next election if no node can take over', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id).add(other.id);
     leader.node?.stepDown();
@@ -76,7 +76,7 @@ describe('stepping down', () => {
 });
 
 describe('a leader that is removed', () => {
-  it('hands over, so that the next one leads at once', async () => {
+  it('transfers leadership, so that the next leader takes over at once', async () => {
     const [leader] = await cast();
     const removed = leader.node?.changeMembership([{ type: 'remove', id: leader.id }]);
     await cluster.until(() => !leads(leader));
@@ -85,7 +85,7 @@ describe('a leader that is removed', () => {
     expect(cluster.leader).not.toBe(leader);
   });
 
-  it('merely stops where that is asked for, and the next one leads after an election timeout', async () => {
+  it('merely steps down if it is configured to, and the next leader is elected after an election timeout', async () => {
     const [leader] = await cast({ removedLeader: 'step-down' });
     const removed = leader.node?.changeMembership([{ type: 'remove', id: leader.id }]);
     await cluster.until(() => !leads(leader));
@@ -94,8 +94,8 @@ describe('a leader that is removed', () => {
   });
 });
 
-describe('leadership that is handed over', () => {
-  it('goes to the follower that has most, if none is named', async () => {
+describe('a leadership transfer', () => {
+  it('goes to the most up-to-date follower if no target is named', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(other.id);
     for (const text of ['a', 'b', 'c']) await one(cluster, text, 2);
@@ -104,7 +104,7 @@ describe('leadership that is handed over', () => {
     await cluster.until(() => leads(follower));
   });
 
-  it('stays where it is when it is to go to the node itself, to a stranger, or to a learner', async () => {
+  it('has no effect if the target is the leader itself, a non-member or a learner', async () => {
     const [leader] = await cast();
     const learner = await cluster.add(nodeId('n4'));
     await cluster.change(leader, [{ type: 'add-learner', id: learner.id }]);
@@ -116,7 +116,7 @@ describe('leadership that is handed over', () => {
     expect(after.outcome).toMatchObject({ ok: true });
   });
 
-  it('answers each of several who wait for the same heir', async () => {
+  it('answers every caller that requested the same target', async () => {
     const [leader, follower] = await cast();
     const both = Promise.all([
       leader.node?.transferLeadership(follower.id),
@@ -126,7 +126,7 @@ describe('leadership that is handed over', () => {
     expect(transfers(leader), 'one hand-over, whoever asked for it').toEqual([`to ${follower.id}`, 'over']);
   });
 
-  it('answers who asked for another heir meanwhile only when that is over', async () => {
+  it('that replaces a transfer to another target answers its caller only when it has ended', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id);
     const first = leader.node?.transferLeadership(follower.id) ?? Promise.resolve(true);
@@ -140,7 +140,7 @@ describe('leadership that is handed over', () => {
 });
 
 describe('a forced campaign', () => {
-  it('elects at once where the others know that the leader is gone', async () => {
+  it('wins at once if the other nodes know that the leader is gone', async () => {
     const [leader, follower, other] = await cast();
     await cluster.crash(leader);
     follower.node?.forgetLeader();
@@ -149,7 +149,7 @@ describe('a forced campaign', () => {
     expect(await timeUntil(() => leads(follower))).toBeLessThan(50);
   });
 
-  it('is heard by nobody who hears a leader', async () => {
+  it('is ignored by nodes that have recently heard from a leader', async () => {
     const [leader, follower, other] = await cast();
     await cluster.crash(leader);
     follower.node?.campaign();
@@ -159,7 +159,7 @@ describe('a forced campaign', () => {
     await cluster.elected();
   });
 
-  it('does nothing on a leader, on a learner, and on who is no member', async () => {
+  it('does nothing on a leader, a learner or a non-member', async () => {
     const [leader] = await cast();
     const learner = await cluster.add(nodeId('n4'));
     const stranger = await cluster.add(nodeId('n5'));
@@ -173,7 +173,7 @@ describe('a forced campaign', () => {
 });
 
 describe('forgetting the leader', () => {
-  it('lets a node be asked for its vote, and know nobody to pass reads on to, until it hears of a leader', async () => {
+  it('leaves a node open to vote requests and unable to forward reads, until it hears from a leader again', async () => {
     const [leader, follower] = await cast();
     follower.node?.forgetLeader();
     expect(follower.node?.status().leader).toBeNull();
@@ -190,15 +190,15 @@ describe('forgetting the leader', () => {
     expect(leader.node?.status()).toMatchObject({ role: 'leader', leader: leader.id });
   });
 
-  it('does nothing where leases rest on what a node remembers', async () => {
+  it('does nothing if leases are used, because they depend on followers remembering their leader', async () => {
     const [leader, follower] = await cast({ leases: { maxClockDrift: 0.1 } });
     follower.node?.forgetLeader();
     expect(follower.node?.status().leader).toBe(leader.id);
   });
 });
 
-describe('an excuse', () => {
-  it('keeps followers from campaigning for as long as it lasts', async () => {
+describe("excusing a peer's silence", () => {
+  it('keeps followers from campaigning for as long as the excuse lasts', async () => {
     const [leader, follower, other] = await cast();
     for (const { node } of [follower, other]) node?.excuse(leader.id, 3_000);
     await cluster.crash(leader);
@@ -207,7 +207,7 @@ describe('an excuse', () => {
     expect(tookMs).toBeLessThan(5_000);
   });
 
-  it('keeps a leader in office until it is withdrawn', async () => {
+  it('keeps a leader in office until the excuse is withdrawn', async () => {
     const [leader, follower, other] = await cast();
     leader.node?.excuse(follower.id, 60_000);
     for (const member of [follower, other]) await cluster.crash(member);
@@ -217,7 +217,7 @@ describe('an excuse', () => {
     expect(await timeUntil(() => !leads(leader))).toBeLessThan(600);
   });
 
-  it('of a follower does not delay the replacement of the leader', async () => {
+  it('does not delay the replacement of the leader if the excused peer is a follower', async () => {
     const [leader, follower, other] = await cast();
     follower.node?.excuse(other.id, 60_000);
     other.node?.excuse(follower.id, 60_000);

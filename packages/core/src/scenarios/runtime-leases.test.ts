@@ -18,7 +18,10 @@ const DRIFT = 0.2;
 const leases = { maxClockDrift: DRIFT };
 const node = { leases, heartbeatMs: 20, electionTimeoutMs: 100 };
 
-/** A cluster whose first member's clock runs at one rate, the others' at another. The first one leads. */
+/**
+ * A cluster in which the first member's clock runs at the rate `first`, and the other clocks at the rate `others`. The
+ * first member leads.
+ */
 function skewed(first: number, others: number, seed: number): Promise<readonly [Server, readonly Server[]]> {
   return begun({
     seed,
@@ -39,13 +42,13 @@ async function begun(options: Parameters<typeof ledgers>[1]): Promise<readonly [
   return [leader, cluster.followersOf(leader)];
 }
 
-/** A leader that is busy believes in its lease for longer than it would lead without one. */
+/** A busy leader, whose timers fire late, relies on its lease for longer than it would otherwise remain the leader. */
 const BUSY = { offsetMs: 0.2, lateMs: 3 };
 const QUIET = { offsetMs: 0.9, lateMs: 0 };
 
 /**
- * Times as the timers of Node.js do: by whole milliseconds, cut off, of a clock whose fractions they do not see. So they are
- * up to one too early, and more where they were asked for a fraction.
+ * A clock whose timers work like those of Node.js: both the current time and the delay are rounded down to whole
+ * milliseconds. So timers fire up to one millisecond early, and earlier still if the delay has a fraction.
  */
 class WholeClock extends SkewedClock {
   readonly #offsetMs: number;
@@ -70,8 +73,9 @@ class WholeClock extends SkewedClock {
 }
 
 /**
- * Cuts the leader off and asks it for reads all the time. Says how long before the first command of another leader it
- * answered the last one, in milliseconds; negative if it answered after that.
+ * Cuts the leader off and reads from it continuously. Returns the milliseconds from its last answered read to the first
+ * command that another leader acknowledges. The result is negative if the old leader answered a read after that
+ * command.
  */
 async function marginOf(
   leader: Server,
@@ -92,7 +96,7 @@ async function marginOf(
     eachMs();
     await cluster.run(1);
   }
-  // It goes on being asked for as long as it might believe in its lease.
+  // Keeps reading from the old leader for as long as it might still consider its lease valid.
   for (let waited = 0; waited < 300; waited++) {
     leader.node?.read(({ ok }) => {
       if (ok) lastAnswer = cluster.clock.monotonicNow();
@@ -119,7 +123,7 @@ describe('leases', () => {
     expect(late.outcome).toMatchObject({ ok: false, error: { code: 'not_leader' } });
   });
 
-  it('last less the more clocks may differ', async () => {
+  it('are shorter if more clock drift is allowed', async () => {
     const [leader] = await skewed(1, 1, 1);
     cluster.hub.cut.add(leader.id);
     let answered = 0;
@@ -129,7 +133,7 @@ describe('leases', () => {
       if (reading.outcome === null) break;
       await cluster.run(1);
     }
-    // From the sending of the last heartbeat that was answered, at most one period ago.
+    // The lease counts from when the last answered heartbeat was sent, which is at most one heartbeat interval ago.
     const longest = 100 * ((1 - DRIFT) / (1 + DRIFT));
     expect(answered).toBeLessThanOrEqual(longest);
     expect(answered).toBeGreaterThan(longest - 20 - 10);
@@ -140,7 +144,7 @@ describe('leases', () => {
     ['the leader’s clock runs as slow and the others’ as fast as was said', 1 - DRIFT, 1 + DRIFT],
     ['the leader’s clock runs as fast and the others’ as slow as was said', 1 + DRIFT, 1 - DRIFT],
   ] as const) {
-    it(`are over before another leader acknowledges anything, when ${name}`, async () => {
+    it(`expire before another leader acknowledges anything, when ${name}`, async () => {
       const margins: number[] = [];
       for (let seed = 1; seed <= 12; seed++) {
         const [leader, followers] = await skewed(first, others, seed);
@@ -157,7 +161,7 @@ describe('leases', () => {
     { heartbeatMs: 9, electionTimeoutMs: 45 },
     { heartbeatMs: 14, electionTimeoutMs: 70 },
     { heartbeatMs: 52, electionTimeoutMs: 260 },
-  ])('are over in time where timers take whole milliseconds, with $heartbeatMs ms', async (times) => {
+  ])('expire in time if timers work in whole milliseconds, with heartbeats every $heartbeatMs ms', async (times) => {
     const margins: number[] = [];
     for (let seed = 1; seed <= 12; seed++) {
       const [leader, followers] = await begun({
@@ -166,10 +170,11 @@ describe('leases', () => {
         node: { ...times, leases: { maxClockDrift: 0 } },
         clock: (real, id) => new WholeClock(real, id === 'n1' ? BUSY : QUIET),
       });
-      // The last heartbeat that is answered may be any time ago when the leader is cut off.
+      // Varies how long ago the last heartbeat was answered when the leader is cut off.
       await cluster.run(7 * seed);
-      // One that campaigns as soon as it may, and gives the other five milliseconds to vote: chance would make it wait longer.
-      // By chance the other one led for a moment; then only that one can win.
+      // One follower campaigns every five milliseconds, which gives the other follower time to vote. It is thus elected
+      // as early as possible, whereas a random election timeout would make it wait longer. The follower with the longer
+      // log is chosen, because if one follower happened to lead for a moment, only that follower can win.
       const lastOf = ({ node }: Server): number => node?.status().last ?? 0;
       const eager = (): Server =>
         followers.reduce((best, other) => (lastOf(other) > lastOf(best) ? other : best));
@@ -182,12 +187,13 @@ describe('leases', () => {
     expect(Math.min(...margins)).toBeGreaterThan(0);
   });
 
-  it('are over before another leader acknowledges anything, even if the followers start anew at once', async () => {
+  it('expire before another leader acknowledges anything, even if the followers restart at once', async () => {
     for (let seed = 1; seed <= 6; seed++) {
       const [leader, followers] = await skewed(1 - DRIFT, 1 + DRIFT, seed);
       cluster.hub.cut.add(leader.id);
       for (const follower of followers) await cluster.restart(follower);
-      // They do not remember to whom they promised silence, and so must keep it towards every node, themselves included.
+      // The restarted followers do not remember to which leader they promised not to vote. So they must not vote for
+      // any node, including themselves.
       followers[0]?.node?.campaign();
       expect(await marginOf(leader, followers)).toBeGreaterThan(0);
       cluster.verify();
@@ -195,7 +201,7 @@ describe('leases', () => {
     }
   });
 
-  it('are over too late if clocks do worse than was said (which shows that the tests above could fail)', async () => {
+  it('expire too late if clocks drift more than was configured (which shows that the tests above could fail)', async () => {
     const margins: number[] = [];
     for (let seed = 1; seed <= 6; seed++) {
       const [leader, followers] = await skewed(0.5, 1.4, seed);
@@ -205,11 +211,11 @@ describe('leases', () => {
     expect(Math.min(...margins)).toBeLessThan(0);
   });
 
-  it('end when leadership is handed over, and are not believed in again in that term', async () => {
+  it('end when the leader asks its successor to campaign, and are not used again in that term', async () => {
     const [leader, [heir]] = await skewed(1, 1, 3);
     if (heir === undefined) throw new Error('expected followers');
     const { term } = leader.node?.status() ?? {};
-    // The heir is asked, and does nothing about it yet; the leader goes on after a while.
+    // The request to campaign is delayed on its way to the target, so the transfer times out and the leader continues.
     let asked = 0;
     cluster.hub.watch = (from, to, message) => {
       if (message.type !== 'timeout-now') return true;
@@ -228,7 +234,7 @@ describe('leases', () => {
     expect(reading.outcome, 'not by the lease').toBeNull();
     await cluster.settled(reading);
     expect(reading.outcome).toMatchObject({ ok: true });
-    // The late message makes another leader, of which this one does not hear.
+    // The late request gets the target elected, and the old leader does not hear of it.
     for (const { id } of cluster.followersOf(leader)) cluster.hub.blocked.add(`${id} ${leader.id}`);
     await cluster.until(() => heir.node?.status().role === 'leader');
     const wrote = await cluster.settled(cluster.propose(heir, 'x'));

@@ -29,7 +29,7 @@ function events(type: string): number {
 }
 
 describe('the metrics of a node', () => {
-  it('count commands and reads, taken and refused', async () => {
+  it('count accepted and refused commands and reads', async () => {
     cluster = await ledgers(3);
     const leader = await cluster.elected();
     const [follower = leader] = cluster.followersOf(leader);
@@ -49,7 +49,7 @@ describe('the metrics of a node', () => {
     expect(metricsOf(follower.id)).toMatchObject({ readsRefused: 1 });
   });
 
-  it('count every message, by its type, where it is sent and where it arrives', async () => {
+  it('count every message by its type, on both the sender and the receiver', async () => {
     cluster = await ledgers(3);
     cluster.hub.resetTraffic();
     for (let count = 0; count < 10; count++) await one(cluster, `${count}`);
@@ -121,7 +121,7 @@ describe('the metrics of a node', () => {
     expect(metricsOf(leader.id).snapshotsFailed).toBe(1);
   });
 
-  it('only grow, but for what waits at the moment', async () => {
+  it('never decrease, except for the current sizes of queues', async () => {
     cluster = await ledgers(3);
     const leader = await cluster.elected();
     const before = metricsOf(leader.id);

@@ -22,7 +22,7 @@ async function stickFollower(): Promise<Member<Ledger, string>> {
   return stuck;
 }
 
-/** It hears of twelve entries of that term at once, or of a snapshot that stands for them. */
+/** Lets the stuck follower receive twelve entries of the new term at once, or a snapshot that covers them. */
 async function bringUpToDate(stuck: Member<Ledger, string>): Promise<void> {
   cluster.hub.cut.add(stuck.id);
   for (let count = 0; count < 12; count++) await one(cluster, `${count}`, 2);
@@ -41,9 +41,10 @@ async function crashAndRestart(stuck: Member<Ledger, string>): Promise<void> {
   expect(stuck.machine.texts.at(-1)).toBe('last');
 }
 
-describe('a crash of a node whose log is slower than its snapshots', () => {
-  // recover() keeps the stored term, which is below the snapshot's; the state then contradicts itself, for good.
-  it('does not keep it from starting again from a snapshot it received', async () => {
+describe('a node whose log is written more slowly than its snapshots', () => {
+  // After the crash, the stored term is below the snapshot's term. If recover() kept the stored term, the state would
+  // be inconsistent, and the node could never start again.
+  it('restarts after a crash from a snapshot that it received', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntriesForSlow: 0 } });
     const stuck = await stickFollower();
     await bringUpToDate(stuck);
@@ -51,8 +52,8 @@ describe('a crash of a node whose log is slower than its snapshots', () => {
     await crashAndRestart(stuck);
   });
 
-  // The same as above.
-  it('does not keep it from starting again from a snapshot of its own', async () => {
+  // As in the previous test, the stored term is below the snapshot's term after the crash.
+  it('restarts after a crash from a snapshot that it took itself', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntries: 1_000 } });
     const stuck = await stickFollower();
     await bringUpToDate(stuck);
@@ -61,8 +62,8 @@ describe('a crash of a node whose log is slower than its snapshots', () => {
   });
 });
 
-describe('what is stored', () => {
-  it('is a whole snapshot and a log that goes on from it, whenever the power fails', async () => {
+describe("a node's stored data", () => {
+  it('is a complete snapshot and a log that continues from it, whenever the power fails', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntriesForSlow: 2 }, diskMs: 4, seed: 3 });
     for (let round = 0; round < 30; round++) {
       const leader = await cluster.elected();
@@ -85,7 +86,7 @@ describe('what is stored', () => {
 it.each([
   ['leaves committed entries on the disk until it applies them', 0],
   ['loads the whole log if that lacks the position given as committed', 1],
-])('a restarted node %s, and knows the members that they added', async (_, beyond) => {
+])('a restarted node %s, and knows the members that were added in the log', async (_, beyond) => {
   const options: { committed?: LogPosition } = {};
   cluster = await ledgers(1, { node: options });
   await one(cluster, 'first');
@@ -105,7 +106,7 @@ it.each([
   expect(member.machine.texts.map(({ length }) => length)).toEqual([5, 10_000, 4]);
 });
 
-it('a leader whose disk is stuck takes no more commands than its memory for the log allows', async () => {
+it('a leader whose disk is stuck accepts no more commands than its memory limit for the log allows', async () => {
   cluster = await ledgers(3, { node: { maxLogMemoryBytes: 1_048_576 } });
   await one(cluster, 'first');
   const leader = await cluster.elected();
