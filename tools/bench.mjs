@@ -1,4 +1,5 @@
-// Runs a program of `bench/commands`, whose first lines say what it measures and list its flags.
+// Runs one of the programs in `bench/commands`. The first lines of each program say what it measures, and list its
+// flags.
 // npx nx run tools:bench [NAME] [FLAGS OF THE BENCHMARK…]   (default: cluster)
 import { BENCHMARKS } from './bench/benchmarks.mjs';
 

@@ -4,10 +4,13 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** What parts cost without the rest: benchmarks of their own, whose lines are taken over as they are. */
+/**
+ * Separate benchmarks that measure one part of the system in isolation. Their output is included in the report
+ * unchanged.
+ */
 const PARTS = [
   { part: 'the protocol', program: './commands/core.mjs' },
-  // As large a log as fits into the time of the whole.
+  // The largest log that fits into the time budget of the whole benchmark.
   { part: 'storage', program: './commands/storage.mjs', env: { SEAWORTHY_BENCH_OPEN_MIB: '256' } },
 ];
 

@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(directory, { recursive: true }));
 
-it('measures real clusters in turn, and leaves nothing behind', async () => {
+it('the benchmark measures real clusters in turn, and leaves nothing behind', async () => {
   const json = join(directory, 'bench.json');
   const flags = [
     '--quick',
@@ -59,23 +59,23 @@ it.each([
   ['targets', 5],
   ['basic', 7],
   ['summary', 16],
-])('selects the set %s, of %d loads', (set, count) => {
+])('--only %s selects a set of %d loads', (set, count) => {
   const groups = wantedGroups(selector(readFlags(['--only', set])));
   expect(groups.flatMap(({ shapes }) => shapes)).toHaveLength(count);
 });
 
-it('skips a NATS that cannot sync every write', async () => {
+it('the benchmark skips a NATS version that cannot sync every write', async () => {
   const nats = join(directory, 'nats-server');
   await writeFile(nats, '#!/bin/sh\necho nats-server: v2.9.10\n', { mode: 0o755 });
   expect(await findNats(nats)).toEqual({ skipped: expect.stringContaining('cannot sync every write') });
 });
 
-it('refuses a named program that is missing', async () => {
+it('the benchmark fails if the program that --etcd or --nats names is missing', async () => {
   await expect(findEtcd(join(directory, 'missing'))).rejects.toThrow('--etcd');
   await expect(findNats(join(directory, 'missing'))).rejects.toThrow('--nats');
 });
 
-it('takes names with blanks as nx passes them on', () => {
+it('--only accepts a name with spaces that nx has split into several arguments', () => {
   expect(readFlags(['--only=put', '256', 'B', '--only=events', '--quick'])).toMatchObject({
     only: ['put 256 B', 'events'],
     quick: true,

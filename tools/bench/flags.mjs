@@ -16,7 +16,7 @@ const QUICK = {
   ageSeconds: 120,
   checkPerfLoad: 's',
 };
-/** Too short to measure anything; it shows that a benchmark runs. */
+/** Settings for a run that is too short to measure anything, and only shows that the benchmark works. */
 export const SHORT = {
   rounds: 1,
   seconds: 0.2,
@@ -91,7 +91,9 @@ export function selector({ only, quick: onlyQuick }) {
     (!onlyQuick || quick) && (only?.some((text) => name.includes(text) || sets.includes(text)) ?? true);
 }
 
-/** nx takes the quotes off: the words behind the first of a value are still part of it. */
+/**
+ * Rejoins a value of `--only` that contains spaces. nx removes the quotes, so the value arrives as several arguments.
+ */
 function withBlanks(args) {
   return args.reduce((joined, word) => {
     const [flag = ''] = joined.slice(-1);
@@ -100,7 +102,10 @@ function withBlanks(args) {
   }, []);
 }
 
-/** The values of `choices` that a repeatable flag names, with commas between the names; all without the flag. */
+/**
+ * The values of `choices` that a repeatable flag selects by comma-separated names. Without the flag, all values are
+ * selected.
+ */
 export function chosen(flag, texts, choices) {
   const known = Object.keys(choices);
   const names = texts?.flatMap((text) => text.split(',')) ?? known;

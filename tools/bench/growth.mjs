@@ -2,18 +2,22 @@ import { startFloor } from './clusters/floor.mjs';
 import { startSeaworthy } from './clusters/seaworthy.mjs';
 import { measureGroup } from './measure-group.mjs';
 
-/** There are many points, and lines through them show what is noise. */
+/** Each point is measured only briefly. There are many points, and the lines through them reveal any noise. */
 const AT_EACH_POINT = { rounds: 2, heatSeconds: 2 };
 const PLAN = { mix: { put: 1 }, valueBytes: 256, keys: 1000, inFlight: 256, connections: 1 };
 
-/** What grows, one at a time; the rest stays as {@link PLAN} has it, on three nodes. */
+/**
+ * The parameters that grow, one at a time. The other parameters keep their values from {@link PLAN}, with three nodes.
+ */
 export const AXES = [
   { name: 'nodes', label: 'servers', values: [1, 3, 5] },
   { name: 'valueBytes', label: 'bytes of a value', values: [64, 512, 4096, 32_768] },
   { name: 'keys', label: 'keys in the store', values: [1000, 10_000, 100_000] },
 ];
 
-/** What a put costs as the cluster, the values and the store grow: for each axis, its points in order. */
+/**
+ * Measures the cost of a put as the cluster, the values and the store grow. Returns the points of each axis, in order.
+ */
 export async function measureGrowth(options) {
   const starters = [startFloor, startSeaworthy, ...(options.etcd ? [options.etcd.start] : [])];
   const onRow = ({ shape }) => console.error(`${shape}: done`);

@@ -3,7 +3,9 @@ import { startOther, startSeaworthy } from './clusters/seaworthy.mjs';
 import { measureGroup } from './measure-group.mjs';
 import { GROUPS } from './shapes.mjs';
 
-/** The groups, each with only the shapes that `isWanted` and those whose figures they need. */
+/**
+ * Returns the groups, each reduced to the shapes that `isWanted` selects and the shapes whose figures those depend on.
+ */
 export function wantedGroups(isWanted) {
   return GROUPS.map(({ name, shapes }) => {
     const names = new Set(shapes.filter(isWanted).flatMap((shape) => [shape.name, shape.halfOf]));
@@ -11,7 +13,7 @@ export function wantedGroups(isWanted) {
   }).filter(({ shapes }) => shapes.length > 0);
 }
 
-/** Measures a group on all systems that are there. */
+/** Measures a group on all available systems. */
 export function measureLoads({ shapes }, { stores = [], ...options }) {
   const { against, etcd } = options;
   if (against !== undefined) return measureGroup([startSeaworthy, startOther(against)], shapes, options);

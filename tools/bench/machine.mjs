@@ -11,7 +11,10 @@ const WARM_UP = 20;
 const TMPFS = 0x01021994;
 const RAMFS = 0x858458f6;
 
-/** The machine, and how long a write of 4 KiB to a preallocated file takes until it is on `directory`'s disk. */
+/**
+ * Describes the machine, and measures how long a 4 KiB write to a preallocated file takes to become durable on the disk
+ * of `directory`.
+ */
 export function describeMachine(directory) {
   const { type } = fs.statfsSync(directory);
   if (type === TMPFS || type === RAMFS)

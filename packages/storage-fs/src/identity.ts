@@ -6,7 +6,7 @@ import { StorageError, unknownFormat } from './errors.ts';
 import type { FileSystem } from './file-system/file-system.ts';
 import { readWhole, replaceFile } from './file-system/whole-files.ts';
 
-/** Whose data a directory holds. */
+/** The cluster and the node that a data directory belongs to. */
 export interface StorageIdentity {
   readonly clusterId: string;
   readonly nodeId: string;
@@ -30,7 +30,7 @@ function encodeIdentity(identity: StorageIdentity): Buffer {
   return Buffer.from(`${body}crc32 ${crc32(body).toString(16).padStart(8, '0')}\n`);
 }
 
-/** Reads the identity file; null where there is none. Fails with `unknown_format` or `corrupt_identity`. */
+/** Reads the identity file, or returns null if it does not exist. Fails with `unknown_format` or `corrupt_identity`. */
 export async function readIdentity(fileSystem: FileSystem, path: string): Promise<StorageIdentity | null> {
   const bytes = await readWhole(fileSystem, path);
   return bytes === null ? null : decodeIdentity(bytes, path);
@@ -47,7 +47,8 @@ export async function writeIdentity(
 function decodeIdentity(bytes: Buffer, path: string): StorageIdentity {
   const [first = '', json = '', ...rest] = bytes.toString('utf8').split('\n');
   const format = Number(FIRST_LINE.exec(first)?.[1] ?? 0);
-  // Only the first line is the same in every format, so it is trusted without the checksum.
+  // Only the first line has the same layout in every format, so the format number is trusted without verifying the
+  // checksum.
   if (format > STORAGE_FORMAT) throw unknownFormat(path, format, STORAGE_FORMAT);
   const identity = parseIdentity(json);
   if (rest.length === 0 || identity === null || !bytes.equals(encodeIdentity(identity)))
@@ -70,7 +71,7 @@ function parseIdentity(json: string): StorageIdentity | null {
   return isClusterId(clusterId) && isNodeId(nodeId) ? { clusterId, nodeId } : null;
 }
 
-/** Fails with `wrong_cluster` or `wrong_node` unless what was found under `path` is what was expected. */
+/** Fails with `wrong_cluster` or `wrong_node` unless the identity that was found at `path` is the expected identity. */
 export function assertIdentity(found: StorageIdentity, expected: StorageIdentity, path: string): void {
   if (found.clusterId !== expected.clusterId)
     throw new StorageError(

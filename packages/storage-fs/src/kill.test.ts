@@ -9,7 +9,7 @@ import { openStorage, type Storage } from './storage.ts';
 import { failureOf } from './testing/opened.test.support.ts';
 import { dataFor } from './testing/writer-process.test.support.ts';
 
-/** How often to kill; the target `kill` does it more often. */
+/** The number of times that the writer is killed. The `kill` target sets a higher number. */
 const ROUNDS = Number(process.env['SEAWORTHY_KILLS'] ?? 3);
 
 const PROGRAM = programArgs(new URL('./testing/writer-process.test.support.ts', import.meta.url));

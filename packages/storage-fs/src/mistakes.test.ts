@@ -8,7 +8,7 @@ import { SimulatedFileSystem } from './testing/index.ts';
 
 const INVALID = { code: 'invalid_argument' };
 
-it('refuses what is not bytes or not a boolean, and stores none of it', async () => {
+it('the storage refuses a string where it expects bytes or a boolean, and does not store the string', async () => {
   const fileSystem = new SimulatedFileSystem();
   const options = { directory: '/data', clusterId: 'test', nodeId: 'a', segmentBytes: 4_096, fileSystem };
   await expect(openStorage(undefined as never)).rejects.toMatchObject(INVALID);

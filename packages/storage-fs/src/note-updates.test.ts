@@ -21,7 +21,7 @@ async function textOn(disk: SimulatedFileSystem): Promise<string> {
   return Buffer.from((await readNote(disk, NOTE)) ?? []).toString();
 }
 
-it('makes an update durable with one write in place', async () => {
+it('the note makes an update durable with one in-place write', async () => {
   const { disk, note, operations } = await setUp('a', 'b');
   await note.update(Buffer.from('c'));
   expect(operations).toEqual(['write', 'datasync']);
@@ -29,7 +29,7 @@ it('makes an update durable with one write in place', async () => {
   expect(await textOn(disk)).toBe('c');
 });
 
-it('the note has its old or its new contents after a power failure at any point, even if an earlier note is written again', async () => {
+it('the note has its old or its new contents after a power failure at any point, even if earlier contents are written again', async () => {
   const steps = ['update b', 'update c', 'write a', 'update d', 'write e', 'write a', 'update f', 'close f'];
   for (let calls = 1, done = 0; done < steps.length; calls++) {
     for (const end of ['crash', 'restart'] as const) {
@@ -58,7 +58,7 @@ it('the note has its old or its new contents after a power failure at any point,
   }
 });
 
-it('the note loses one update if a slot is damaged, but never a full write', async () => {
+it('the note loses at most one update if a slot is damaged, and never loses a full write', async () => {
   const { disk, note } = await setUp('a', 'b', 'c', 'd');
   const afterDamage = (at: number): Promise<string> => {
     const copy = disk.copy();
@@ -80,7 +80,7 @@ it('a scrub reports two damaged slots, and the next write repairs them', async (
   expect(await textOn(disk)).toBe('c');
 });
 
-it('treats an empty file of updates like a missing one', async () => {
+it('the note treats an empty updates file like a missing file', async () => {
   const { disk } = await setUp('a', 'b');
   await replaceFile(disk, UPDATES, Buffer.alloc(0));
   const note = new NoteFile(disk, NOTE);
@@ -90,20 +90,20 @@ it('treats an empty file of updates like a missing one', async () => {
   expect(await textOn(disk)).toBe('d');
 });
 
-it('leaves only the note, with the last update, when it is closed', async () => {
+it('closing the note leaves only the note file, which holds the last update', async () => {
   const { disk, note } = await setUp('a', 'b', 'c');
   await note.close();
   expect([disk.files(), await textOn(disk)]).toEqual([[NOTE], 'c']);
 });
 
-it('removes the temporary files of an earlier crash when it is closed, also if it wrote nothing', async () => {
+it('closing the note removes the temporary files of an earlier crash, even if nothing was written', async () => {
   const { disk } = await setUp('a');
   for (const path of [NOTE, UPDATES]) await replaceFile(disk, `${path}.tmp`, Buffer.from('torn'));
   await new NoteFile(disk, NOTE).close();
   expect(disk.files()).toEqual([NOTE]);
 });
 
-it('keeps its updates, and no temporary file, if a sync fails while it is closed', async () => {
+it('the note keeps its updates, and leaves no temporary file, if a sync fails during closing', async () => {
   const { disk, note } = await setUp('a', 'b');
   disk.fail({ operation: 'datasync', code: 'EIO' });
   await note.close();
@@ -111,13 +111,13 @@ it('keeps its updates, and no temporary file, if a sync fails while it is closed
   expect(await textOn(disk)).toBe('b');
 });
 
-it('ignores the updates once an earlier release has replaced the note', async () => {
+it('the updates of a note are ignored once an earlier release has replaced the note file', async () => {
   const { disk } = await setUp('a', 'b');
   disk.put(NOTE, (await setUp('other')).disk.contents(NOTE));
   expect(await textOn(disk)).toBe('other');
 });
 
-it('replaces the note for an update that does not fit a slot', async () => {
+it('an update that does not fit into a slot replaces the whole note', async () => {
   const large = 'x'.repeat(20_000);
   expect(await textOn((await setUp('a', 'b', large)).disk)).toBe(large);
 });

@@ -5,11 +5,11 @@ import type { FileHandle, FileSystem } from './file-system/file-system.ts';
 import { readWhole, replaceFile, syncParent } from './file-system/whole-files.ts';
 import { readUint53, writeUint53 } from './wal/numbers.ts';
 
-/** The file with the updates of a note has the note's name and this ending. */
+/** The suffix that is added to a note's file name to name its updates file. */
 export const UPDATES = '.updates';
 
 const MAGIC = Buffer.from('SEAWUPD\n', 'latin1');
-/** Whole blocks, so that one write never tears both slots. */
+/** A slot consists of whole disk blocks, so that one write never tears both slots. */
 const SLOT_BYTES = 16_384;
 const [CHECKSUM_AT, BASE_AT, GENERATION_AT, LENGTH_AT, CONTENT_AT] = [8, 12, 16, 24, 28];
 
@@ -17,21 +17,21 @@ export const MAX_UPDATE_BYTES: number = SLOT_BYTES - CONTENT_AT;
 
 interface Update {
   /**
-   * The checksum of the note that this update supersedes. Any other note makes the update void, whichever release
-   * writes that note.
+   * The checksum of the note that this update supersedes. The update is void as soon as the note file has different
+   * contents, no matter which release wrote them.
    */
   readonly base: number;
   readonly generation: number;
   readonly content: Uint8Array;
 }
 
-/** Newer contents of a note, written in place to two slots in turn. Calls must not overlap. */
+/** Stores newer contents of a note by overwriting two slots alternately. Calls must not overlap. */
 export class NoteUpdates {
   readonly #fileSystem: FileSystem;
   readonly #path: string;
   #file: FileHandle | null = null;
   #generation = 0;
-  /** The base of each slot; null if only the file can tell. */
+  /** The `base` checksum of each slot. Null if the checksums are unknown and must be read from the file. */
   #bases: number[] | null = null;
 
   constructor(fileSystem: FileSystem, path: string) {
@@ -39,14 +39,15 @@ export class NoteUpdates {
     this.#path = path;
   }
 
-  /** Durable when it resolves. */
+  /** Writes an update, which is durable when the call resolves. */
   async write(base: number, content: Uint8Array): Promise<void> {
     const [path, file, bases] = [this.#path, this.#file, this.#bases];
     const generation = this.#generation + 1;
     const slot = encodeSlot({ base, generation, content });
     this.#bases = null;
     if (file === null || bases === null) {
-      // After a crash or a failure, it is unknown which slot is durable and must not be overwritten.
+      // After a crash or a failed write, we do not know which slot is the durable one that must be preserved. The whole
+      // file is therefore replaced.
       await this.close();
       const padded = Buffer.concat([slot], SLOT_BYTES);
       await replaceFile(this.#fileSystem, path, Buffer.concat([padded, padded]));
@@ -60,7 +61,10 @@ export class NoteUpdates {
     this.#generation = generation;
   }
 
-  /** Call before a note with the checksum `base` is written: updates of an equal, earlier note must not supersede it. */
+  /**
+   * Call this before writing a note whose checksum is `base`. If an earlier note had the same contents, its updates are
+   * removed, because they would otherwise supersede the new note.
+   */
   async discardFor(base: number): Promise<void> {
     try {
       if (this.#bases === null) await this.close();
@@ -80,7 +84,7 @@ export class NoteUpdates {
     await syncParent(this.#fileSystem, path);
   }
 
-  /** A later call assumes nothing about the file. */
+  /** Closes the file and forgets its state, so that later calls assume nothing about its contents. */
   async close(): Promise<void> {
     const file = this.#file;
     [this.#file, this.#bases] = [null, null];
@@ -88,7 +92,10 @@ export class NoteUpdates {
   }
 }
 
-/** The updates that can be read, the newest first. One slot may have been torn, or damaged; not both. */
+/**
+ * Returns the readable updates, newest first. One torn or damaged slot is tolerated, but the call fails if both slots
+ * are damaged.
+ */
 export async function readUpdates(fileSystem: FileSystem, path: string): Promise<readonly Update[]> {
   const bytes = await readWhole(fileSystem, path);
   // A copy or a restore may leave an empty file. The note is valid without updates, so that is no worse than a missing

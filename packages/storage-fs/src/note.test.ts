@@ -39,7 +39,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('two');
   });
 
-  it('has these bytes, which the manual shows', async () => {
+  it('is stored as exactly the bytes that the manual shows', async () => {
     const body = 'seaworthy note format 1\n{"any":"bytes"}';
     const checksum = crc32(body).toString(16).padStart(8, '0');
     const text = Buffer.from((await withNote('{"any":"bytes"}')).contents(NOTE)).toString();
@@ -63,7 +63,7 @@ describe('the note', () => {
     expect((await storage.note.read())?.byteLength).toBe(65_536);
   });
 
-  it('is written in the order of the calls, with what the bytes were at the call', async () => {
+  it('is written in call order, with the contents that each buffer had at the time of its call', async () => {
     const fileSystem = new SimulatedFileSystem();
     const storage = await openOn(fileSystem);
     const content = bytes('0');
@@ -89,7 +89,7 @@ describe('the note', () => {
           () => true,
           () => false,
         );
-        // With the process alone gone, the next one sees what may not be durable yet.
+        // If only the process has died, the next process can read data that may not be durable yet.
         if (survives) fileSystem.restart();
         else fileSystem.crash();
         const found = await textOf(await openOn(fileSystem));
@@ -134,7 +134,7 @@ describe('the note', () => {
     expect(await textOf(storage)).toBe('anew');
   });
 
-  it('of a later format is refused for its format, whatever else it contains', async () => {
+  it('is refused with unknown_format if it has a later format, whatever else it contains', async () => {
     const fileSystem = await withNote('{}');
     fileSystem.put(NOTE, bytes('seaworthy note format 2\nwhatever that means'));
     const failure = await failureOf((await openOn(fileSystem)).note.read());
@@ -142,7 +142,7 @@ describe('the note', () => {
     expect(failure.message).toContain('format 2; this version knows formats up to 1');
   });
 
-  it('waits for space, but ends when a sync fails', async () => {
+  it('can be written again after the disk was full, but fails permanently after a failed sync', async () => {
     const fileSystem = await withNote('old');
     const storage = await openOn(fileSystem);
     fileSystem.fullAfter(0);
@@ -159,7 +159,7 @@ describe('the note', () => {
     expect(await failureOf(storage.note.read())).toBe(failure);
   });
 
-  it('is closed with the storage, after the calls that were made', async () => {
+  it('is closed together with the storage, after the pending calls have finished', async () => {
     const fileSystem = new SimulatedFileSystem();
     const storage = await openOn(fileSystem);
     const last = storage.note.write(bytes('last'));
@@ -170,7 +170,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('last');
   });
 
-  it('does not affect the log or the snapshots, and reveals a lost identity file', async () => {
+  it('does not affect the log or the snapshots, and counts as existing data if the identity file is lost', async () => {
     const fileSystem = await withNote('kept');
     const storage = await load(fileSystem);
     await storage.logStore.append(write(entry(1, 1)));

@@ -20,9 +20,9 @@ export interface Note {
    */
   write(bytes: Uint8Array): Promise<void>;
   /**
-   * @internal Like `write`, but in place, with one call to the disk. Use it only for contents that may safely revert to
-   * any version since the last `write`. Damage can look like a torn update, and releases up to 0.4.0 see an update only
-   * once the storage was closed.
+   * @internal Like `write`, but overwrites in place, with one call to the disk. Use it only for contents that may
+   * safely revert to any version since the last `write`. They can revert for two reasons: damage can look like a torn
+   * update, and releases up to 0.4.0 see an update only after the storage has been closed.
    */
   update?(bytes: Uint8Array): Promise<void>;
 }
@@ -30,7 +30,7 @@ export interface Note {
 const MAX_NOTE_BYTES = 64 * 1024;
 const NOTE_FORMAT = 1;
 const FIRST_LINE = /^seaworthy note format ([1-9][0-9]{0,8})$/;
-/** Longer than any first line is. */
+/** An upper bound on the length of the first line. */
 const FIRST_LINE_BYTES = 64;
 const HEAD = `seaworthy note format ${NOTE_FORMAT}\n`;
 const CHECKSUM_BYTES = '\ncrc32 00000000\n'.length;
@@ -43,7 +43,7 @@ export class NoteFile implements Note {
   readonly #updates: NoteUpdates;
   /** The checksum of the note, if this process has written it. */
   #base: number | null = null;
-  /** The newest update since then. */
+  /** The newest update since this process wrote the note. */
   #updated: Uint8Array | null = null;
   #last: Promise<unknown> = Promise.resolve();
   /** The error with which all further calls fail. */
@@ -85,7 +85,7 @@ export class NoteFile implements Note {
     return new Uint8Array(bytes);
   }
 
-  /** Reads the note again and yields what is wrong with it. */
+  /** Reads the note again, and yields any problem that it finds. */
   async *scrub(): AsyncGenerator<StorageError, void, undefined> {
     try {
       await readNote(this.#fileSystem, this.#path);
@@ -93,15 +93,15 @@ export class NoteFile implements Note {
       if (!(error instanceof StorageError)) throw error;
       // A note that cannot be opened right now may still be intact.
       if (error.retryable) return;
-      // The next write then finds damaged updates, and removes them.
+      // Closing the updates file makes the next write read it again, and remove it if it is damaged.
       await this.#inTurn(() => this.#updates.close()).catch(() => undefined);
       yield error;
     }
   }
 
-  /** Waits for the calls that were made; all later ones are refused. */
+  /** Waits for the pending calls, and refuses all later calls. */
   async close(): Promise<void> {
-    // If this fails, the updates stay where the next start finds them.
+    // If this fails, the updates file remains, and the next start reads it.
     await this.#inTurn(async () => {
       if (this.#updated !== null) await this.#replace(this.#updated);
       if (this.#base !== null) await this.#updates.remove();
@@ -126,7 +126,8 @@ export class NoteFile implements Note {
     return this.#inTurn(() =>
       call().catch((cause: unknown) => {
         const error = retryableIfFull(cause);
-        // Whether the new note would outlive a power cut is unknown, so no caller may read and rely on it.
+        // It is unknown whether the new note would survive a power failure. All further calls fail, so that no caller
+        // can read the note and rely on it.
         if (error instanceof StorageError && !error.retryable) this.#end = error;
         throw error;
       }),
@@ -147,7 +148,7 @@ export class NoteFile implements Note {
   }
 }
 
-/** Reads a note without the lock of its directory; null where there is none. */
+/** Reads a note without taking the lock of its directory. Returns null if there is no note. */
 export async function readNote(fileSystem: FileSystem, path: string): Promise<Uint8Array | null> {
   const bytes = await readWhole(fileSystem, path);
   if (bytes === null) return null;
@@ -165,7 +166,8 @@ function encodeNote(content: Uint8Array): Buffer {
 function decodeNote(bytes: Buffer, path: string): Uint8Array {
   const [first = ''] = bytes.toString('latin1', 0, FIRST_LINE_BYTES).split('\n');
   const format = Number(FIRST_LINE.exec(first)?.[1] ?? 0);
-  // Only the first line is the same in every format, so it is trusted without the checksum.
+  // Only the first line has the same layout in every format, so the format number is trusted without verifying the
+  // checksum.
   if (format > NOTE_FORMAT) throw unknownFormat(path, format, NOTE_FORMAT);
   const content = bytes.subarray(HEAD.length, Math.max(HEAD.length, bytes.byteLength - CHECKSUM_BYTES));
   if (!bytes.equals(encodeNote(content)))

@@ -42,7 +42,7 @@ describe('a scrub', () => {
     expect(await found(storage)).toEqual([]);
   });
 
-  it('finds every damaged segment, the live one too, and a damaged snapshot', async () => {
+  it('finds every damaged segment, including the live segment, and a damaged snapshot', async () => {
     const { fileSystem, storage } = await working();
     const live = fileSystem.files().findLast((path) => path.endsWith('.wal')) ?? '';
     fileSystem.flipBit(segment(1), 900, 2);
@@ -51,7 +51,7 @@ describe('a scrub', () => {
     const snapshot = fileSystem.files().find((path) => path.endsWith('.snap')) ?? '';
     fileSystem.flipBit(snapshot, 400, 2);
     expect(await found(storage)).toEqual([
-      // The header of the second is where the first one's end is told.
+      // The second segment is reported twice, because its header is also needed to check where the first segment ends.
       'corrupt_log wal/0000000000000002.wal',
       'corrupt_log wal/0000000000000002.wal',
       `corrupt_log ${live.slice(DIRECTORY.length + 1)}`,

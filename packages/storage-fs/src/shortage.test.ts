@@ -12,12 +12,12 @@ import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 const META = { ...position(9, 2), id: 's', configuration: configuration([]) };
 const ENTRIES = 30;
 
-/** Lets everything happen that waits for nothing but its turn. */
+/** Runs a few turns of the event loop, so that all work that needs no timer can finish. */
 async function atRest(): Promise<void> {
   for (let turn = 0; turn < 5; turn++) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Lets time pass until `work` is done. */
+/** Advances the virtual clock until `work` is done. */
 async function inTime<Value>(clock: VirtualClock, work: Promise<Value>): Promise<Value> {
   let isDone = false;
   const settled = work.finally(() => (isDone = true));
@@ -37,7 +37,7 @@ async function allOf<Value>(values: AsyncIterable<Value>): Promise<readonly Valu
   return all;
 }
 
-/** Votes, entries over several segments, and a compaction that frees some. */
+/** A workload of votes, entries that span several segments, and a compaction that frees some segments. */
 async function life({ logStore }: Opened): Promise<void> {
   for (let index = 1; index <= ENTRIES; index++)
     await logStore.append(write(entry(index, 1, new Uint8Array(300))));
@@ -54,7 +54,7 @@ describe.each([
   ['descriptors on the whole machine', 'ENFILE', ['open'], 'descriptors_low'],
 ] as const)('a log that runs short of %s', (_, code, operations, warning) => {
   it.each(operations)(
-    'waits, whichever %s is the first to hit the shortage',
+    'waits and retries, no matter which %s call is the first to hit the shortage',
     async (operation: FileOperation) => {
       let waited = 0;
       for (let skip = 0; skip < 20; skip++) {
@@ -78,7 +78,7 @@ describe.each([
     },
   );
 
-  it('warns once, acknowledges nothing meanwhile, and can be closed', async () => {
+  it('warns once, acknowledges no write during the shortage, and can still be closed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { logStore, isSpaceLow, warnings, close } = await load(fileSystem, { clock });
@@ -105,7 +105,7 @@ describe.each([
 });
 
 describe('snapshots and notes that run short of descriptors', () => {
-  it.each(['open', 'syncDirectory'] as const)('wait a little: %s', async (operation) => {
+  it.each(['open', 'syncDirectory'] as const)('wait briefly and succeed if %s fails a few times', async (operation) => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { snapshotStore, note, warnings } = await load(fileSystem, { clock });

@@ -18,9 +18,9 @@ export interface ShortageOptions {
 /** Repeats calls that fail for lack of a resource, such as disk space, until the resource is available again. */
 export class Shortage {
   readonly #options: ShortageOptions;
-  /** Ends the pause of each call that waits. */
+  /** For each waiting call, a function that ends its pause. */
   readonly #pauses = new Set<() => void>();
-  /** Calls that failed, and have neither succeeded nor been given up. */
+  /** The number of calls that have failed and are still being retried. */
   #waiting = 0;
   #isGivenUp = false;
 

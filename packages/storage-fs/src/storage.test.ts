@@ -21,7 +21,7 @@ function image(fileSystem: SimulatedFileSystem): readonly (readonly [string, str
 }
 
 describe('openStorage', () => {
-  it('refuses a directory of another cluster or node, says whose it is, and changes nothing', async () => {
+  it('refuses a directory of another cluster or node, names the owner, and changes nothing', async () => {
     const fileSystem = await used();
     const before = image(fileSystem);
     const cluster = await failureOf(openOn(fileSystem, { clusterId: 'lagoon' }));
@@ -103,7 +103,7 @@ describe('openStorage', () => {
     expect(fileSystem.files()).toContain(IDENTITY);
   });
 
-  it('refuses a path that leads to a file, or through one', async () => {
+  it('refuses a path that names a file, or that has a file as a parent', async () => {
     const fileSystem = new SimulatedFileSystem();
     fileSystem.put('/data', Uint8Array.of(1));
     expect(await failureOf(openOn(fileSystem, { directory: '/data' }))).toMatchObject({
@@ -123,7 +123,7 @@ describe('openStorage', () => {
     expect(await failureOf(openOn(fileSystem))).toMatchObject({ code: 'not_writable', cause: { code } });
   });
 
-  it('admits one opener at a time, and the next one after the first has closed', async () => {
+  it('lets only one caller open the directory at a time, and admits the next after the first has closed it', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await openOn(fileSystem);
     const failure = await failureOf(openOn(fileSystem));
@@ -144,7 +144,7 @@ describe('openStorage', () => {
     await (await load(fileSystem)).close();
   });
 
-  it('is disposed of by await using', async () => {
+  it('returns a storage that await using closes', async () => {
     const fileSystem = new SimulatedFileSystem();
     {
       await using storage = await openOn(fileSystem);

@@ -38,7 +38,7 @@ export interface StorageOptions {
   readonly directory: string;
   /** 1 to 128 bytes of visible text. A directory of another cluster is refused. */
   readonly clusterId: string;
-  /** As `isNodeId` of `@seaworthy/core` allows. A directory of another node is refused. */
+  /** An id that `isNodeId` of `@seaworthy/core` accepts. A directory of another node is refused. */
   readonly nodeId: string;
   /** Default: the files of this machine. */
   readonly fileSystem?: FileSystem;
@@ -51,19 +51,19 @@ export interface StorageOptions {
    * full disk early. Default: one segment.
    */
   readonly preallocateBytes?: number;
-  /** Times the retries on a full disk. Default: the clock of this machine. */
+  /** The clock that schedules the retries on a full disk. Default: the clock of this machine. */
   readonly clock?: Clock;
   /**
-   * @internal Whether a sync on a slow disk may wait a moment for more entries. Default false, because a write then
-   * needs a timer, and a program's tests may await one without advancing their clock.
+   * @internal Whether a sync on a slow disk may wait a moment for more entries. The default is false, because with the
+   * delay a write needs a timer, and would hang in a program's tests if they await it without advancing their clock.
    */
   readonly delaysCommits?: boolean;
   /** Default `group`. With `none`, a power cut may lose and damage anything. */
   readonly sync?: SyncMode;
   /**
    * Whether to open a directory with a damaged log or snapshot, and continue without the damaged part. Use it only for
-   * a node that has peers from which to fetch that part, and that respects `StoredLog.lost`. Default false, which
-   * refuses such a directory.
+   * a node that can fetch the missing part from its peers, and that respects `StoredLog.lost`. The default is false, in
+   * which case such a directory is refused.
    */
   readonly repair?: boolean;
   /** Receives warnings for the operator. Default: damage and shortages are printed to standard error. */
@@ -81,9 +81,9 @@ export interface Storage extends AsyncDisposable {
   readonly initialState?: Note;
   /**
    * Whether the next segment of the log could not be created, for lack of disk space or of a file descriptor. The log
-   * keeps writing to the space that it has, which is meant for votes and entries in flight, and after that its calls
-   * wait. A program should stop proposing before then. The log tries again every second, and whenever a segment was
-   * removed.
+   * keeps writing to its remaining space, which is meant for votes and entries in flight. Once that space is used up,
+   * calls to the log wait, so a program should stop proposing before then. The log tries to create the segment again
+   * every second, and whenever a segment was removed.
    */
   isSpaceLow(): boolean;
   /**
@@ -92,9 +92,12 @@ export interface Storage extends AsyncDisposable {
    * does not change without writes. The call is cheap.
    */
   syncMs(): number;
-  /** The room on the disk of the directory; null where the system does not tell. */
+  /** The space on the disk that holds the directory. Null if the system does not report it. */
   space(): Promise<DiskSpace | null>;
-  /** @internal A file or folder that was deleted while the storage is open; writes to its open files would still succeed. */
+  /**
+   * @internal Returns the path of an essential file or folder that was deleted while the storage is open, or null. Such
+   * a deletion would otherwise go unnoticed, because writes to open files still succeed.
+   */
   findMissing?(): Promise<string | null>;
   /** @internal Resolves once the compacted files of the log are gone, including those that were kept for reuse. */
   removeUnused?(): Promise<void>;
@@ -105,8 +108,8 @@ export interface Storage extends AsyncDisposable {
    */
   scrub(): AsyncIterable<StorageError>;
   /**
-   * Closes the log, abandons a snapshot that is being written, closes the note and gives up the lock, in this order and in any
-   * case. Safe to call twice.
+   * Closes the log, abandons any snapshot that is being written, closes the note and releases the lock, in this order.
+   * Each step runs even if an earlier step fails. Safe to call twice.
    */
   close(): Promise<void>;
 }
@@ -133,8 +136,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const clock = options.clock ?? systemClock;
   const given = options.fileSystem ?? new NodeFileSystem();
   const disk = sync === 'none' ? new UnsyncedFileSystem(given) : given;
-  // Only snapshots and notes give up waiting, because their callers can retry. A failure of the log would stop the
-  // node.
+  // Only snapshots and notes stop waiting for a file descriptor, because their callers can retry. The log waits
+  // indefinitely, since a failure of the log would stop the node.
   const fileSystem = new PatientFileSystem(disk, clock, onWarning, PATIENCE_MS);
   const ofLog = new PatientFileSystem(disk, clock, onWarning, Infinity);
   const identity = { clusterId, nodeId };

@@ -1,18 +1,19 @@
 import { warningListener } from '@seaworthy/core';
 
 /**
- * Something an operator should know about although the store goes on.
+ * A condition that an operator should know about, although the store keeps working.
  *
- * - `torn_tail`: the log ended in records that were being written when the process or the machine stopped. None of
- *   them was acknowledged; they were erased.
- * - `stale_file_removed`: a temporary file was left behind by an earlier process.
- * - `unexpected_file`: a file this package did not write lies among its files; it is left alone.
- * - `space_low`: there was no space for what the log has to write, or for its next segment; it is tried again and again.
- * - `descriptors_low`: a file could not be opened, since too many are; it is tried again and again.
- * - `log_damaged`, `snapshot_damaged`: what is stored is not what was written; the node goes on without it, and must get
- *   it from its peers.
- * - `set_aside`: a damaged file, or one that followed it, was renamed, and is kept until the next one is.
- * - `weak_lock`: the file system's own locks cannot be had here, so a lock file with a process id stands in for them.
+ * - `torn_tail`: the log ended in records that were being written when the process or the machine stopped. None of them
+ *   had been acknowledged, and they were erased.
+ * - `stale_file_removed`: a temporary file that an earlier process left behind was removed.
+ * - `unexpected_file`: the directory contains a file that this package did not write. The file is left alone.
+ * - `space_low`: the disk had no space for a write of the log, or for the next segment. The log keeps retrying.
+ * - `descriptors_low`: a file could not be opened, because too many files are open. The store keeps retrying.
+ * - `log_damaged`, `snapshot_damaged`: the stored data differ from what was written. The node continues without the
+ *   damaged data, and must fetch them from its peers.
+ * - `set_aside`: a damaged file, or a file that followed it in the log, was renamed. It is kept until the next time
+ *   that a file is set aside.
+ * - `weak_lock`: the file system's own locks are unavailable, so a lock file with a process id is used instead.
  */
 export interface StorageWarning {
   readonly code:
@@ -25,7 +26,7 @@ export interface StorageWarning {
     | 'snapshot_damaged'
     | 'set_aside'
     | 'weak_lock';
-  /** A sentence for people. */
+  /** A human-readable description. */
   readonly message: string;
   readonly path: string;
 }

@@ -38,7 +38,7 @@ export function formatAddress({ host, port }: HostAndPort): string {
   return isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Whether {@link parseAddress} would read it. */
+/** Whether {@link parseAddress} accepts the address. */
 export function isAddress(address: string): boolean {
   try {
     parseAddress(address);

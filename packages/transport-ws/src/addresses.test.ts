@@ -28,7 +28,7 @@ afterEach(async () => {
   await Promise.all(servers.splice(0).map((server) => server.close()));
 });
 
-/** Another address of the node that listens at `port`. */
+/** A proxy that gives a second address to the node that listens on `port`. */
 async function way(port: () => number): Promise<SilentProxy> {
   const proxy = new SilentProxy(port);
   await proxy.open();
@@ -36,7 +36,7 @@ async function way(port: () => number): Promise<SilentProxy> {
   return proxy;
 }
 
-/** An address where the peer is not. */
+/** A server at an address where the peer cannot be reached. */
 async function elsewhere(): Promise<RefusingServer> {
   const server = new RefusingServer(404);
   await server.open();
@@ -50,7 +50,7 @@ function isOpen(transport: WebSocketTransport, peer: NodeId, address: string): b
 }
 
 describe('a peer', () => {
-  it('is reached at the address from the options if it is not at the address from the cluster configuration', async () => {
+  it('is reached at its address from the options if its address from the cluster configuration fails', async () => {
     const b = world.create(B);
     b.setPeers(new Map([[A, null]]));
     await b.start(DEAF);
@@ -62,7 +62,7 @@ describe('a peer', () => {
     await a.start(DEAF);
     await until('the link to where b was given', () => isOpen(a, B, given.address));
     expect(told.requests).toBe(1);
-    // What is told again is no news.
+    // Setting the same address again changes nothing.
     a.setPeers(new Map([[B, told.address]]));
     expect(isOpen(a, B, given.address)).toBe(true);
   });
@@ -89,7 +89,7 @@ describe('a peer', () => {
 
   it('that has moved is reached at the address that it reports when it connects', async () => {
     const old = await elsewhere();
-    // Its next attempt would come far too late.
+    // With this backoff, the next attempt to dial would come long after the test has ended.
     const limits = { minBackoffMs: 600_000, maxBackoffMs: 600_000 };
     const a = world.create(A, { peers: { b: old.address }, limits });
     await a.start(DEAF);
@@ -105,7 +105,7 @@ describe('a peer', () => {
     await until('the link to where b is', () => isOpen(a, B, formatAddress(b.address())));
   });
 
-  it('whose address is known only from its own report is dialled there, unless that address is invalid', async () => {
+  it('that has no configured address is dialled at the address that it reports, unless that address is invalid', async () => {
     const a = world.create(A);
     await a.start(DEAF);
     a.setPeers(new Map([[B, null]]));

@@ -2,30 +2,33 @@ import { TransportError } from './errors.ts';
 
 /** Limits on memory and waiting times. Sizes are in bytes, and times in milliseconds. */
 export interface TransportLimits {
-  /** The largest frame sent or accepted. A message that does not fit is dropped with a warning. All nodes need the same value. */
+  /**
+   * The maximum size of a frame that is sent or accepted. A message that does not fit is dropped with a warning. All
+   * nodes need the same value.
+   */
   readonly maxFrameBytes: number;
-  /** Messages to one peer are dropped while more than this waits for its connection. */
+  /** Messages to a peer are dropped while more than this many bytes are queued on its connection. */
   readonly maxQueueBytes: number;
   /** The maximum size of a handshake frame or a snapshot offer. */
   readonly maxHeaderBytes: number;
   /** The largest question, and the largest answer. */
   readonly maxQuestionBytes: number;
-  /** The largest snapshot chunk sent; larger ones from the source are cut. */
+  /** The maximum size of a snapshot chunk that is sent. Larger chunks from the source are split. */
   readonly snapshotChunkBytes: number;
-  /** Snapshot bytes that a receiver takes in beyond what its handler has read. */
+  /** How many bytes of a snapshot a receiver buffers ahead of what its handler has read. */
   readonly snapshotWindowBytes: number;
   /** The time limit for connecting, TLS and the handshake together. */
   readonly handshakeTimeoutMs: number;
   /** The side that dialled sends a ping this often, unless the peer's own frames show that the connection works. */
   readonly pingIntervalMs: number;
-  /** A connection is given up when nothing at all arrived for this many intervals after a ping was due. */
+  /** A connection is abandoned if nothing at all has arrived for this many ping intervals after a ping was due. */
   readonly maxSilentPings: number;
   /** The first pause before dialling again. It doubles up to `maxBackoffMs`, and half of it is random. */
   readonly minBackoffMs: number;
   readonly maxBackoffMs: number;
   /** `onUnreachable` is called at most once per peer in this time. */
   readonly unreachableIntervalMs: number;
-  /** A connection that was told to close is cut after this time. */
+  /** A connection that has not finished closing after this time is terminated. */
   readonly closeTimeoutMs: number;
   /**
    * The limit on accepted connections that have not completed the handshake, and, separately, on unanswered questions.

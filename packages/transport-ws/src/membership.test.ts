@@ -91,16 +91,16 @@ function refusals({ warnings }: TestNode): readonly TransportError[] {
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
-  // Nothing.
+  // Intentionally empty.
 }
 
 describe('a newcomer', () => {
-  it('is refused until it is a member, tries again without harm, and is heard as soon as it is', async () => {
+  it('is refused until it is a member, keeps retrying harmlessly, and can exchange messages as soon as it is added', async () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
     await until('several attempts', () => proxy.accepted >= 4);
-    // The same thing is said once, however often it happens.
+    // Each side warns only once, however often the refusal is repeated.
     expect([refusals(a).length, refusals(d).length]).toEqual([1, 1]);
     expect(refusals(d)[0]).toMatchObject({ code: 'unknown_node', peer: A, retryable: false });
     expect(d.transport.links()).toMatchObject([{ peer: A }]);
@@ -118,9 +118,9 @@ describe('a newcomer', () => {
     expect(refusals(a)).toMatchObject([{ code: 'unknown_node', peer: D }]);
   });
 
-  it('is dialled by the leader before its own backoff has ended', async () => {
+  it('reconnects without waiting for its backoff when the leader dials it', async () => {
     const a = await start(A);
-    // Its next attempt would come far too late.
+    // With this backoff, the newcomer's next attempt would come long after the test has ended.
     const d = await start(D, {
       peers: { a: a.address },
       limits: { minBackoffMs: 600_000, maxBackoffMs: 600_000 },
@@ -130,7 +130,7 @@ describe('a newcomer', () => {
     await until('the link of the newcomer', () => isOpen(d, A));
   });
 
-  it('without an address can send messages, and the error says why it gets no snapshot', async () => {
+  it('that has no address can send messages, but sending it a snapshot fails with an explanation', async () => {
     const a = await start(A);
     const d = await start(D, { peers: { a: a.address } });
     a.transport.setPeers(new Map([[D, null]]));
@@ -173,7 +173,7 @@ describe('addresses', () => {
     expect(a.warnings.filter(({ code }) => code === 'invalid_argument')).toMatchObject([{ peer: B }]);
   });
 
-  it('of the node itself do not matter', async () => {
+  it('are ignored if they belong to the node itself', async () => {
     const a = await start(A);
     a.transport.setPeers(new Map([[A, a.address]]));
     expect(a.transport.links()).toEqual([]);
@@ -194,7 +194,7 @@ describe('a member that is removed', () => {
     expect(isOpen(a, B)).toBe(true);
   });
 
-  it('is refused by the others, retries without harm, and is accepted again once it is added again', async () => {
+  it('is refused by the other members, keeps retrying harmlessly, and is accepted once it is added back', async () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
@@ -217,7 +217,8 @@ describe('a member that is removed', () => {
     const proxy = await newProxy(d);
     a.transport.setPeers(new Map([[D, proxy.address]]));
     await until('the link', () => isOpen(a, D));
-    // A quarter of a second in all: more than a polite close may take, less than silence is tolerated.
+    // Sending takes a quarter of a second in all. That is longer than a graceful close may take, but shorter than the
+    // tolerated silence.
     proxy.throttle(500_000, 10);
     for (let n = 0; n < 12; n++) a.transport.send(D, append(1_000_000));
     a.transport.send(D, heartbeat(1));
@@ -227,7 +228,7 @@ describe('a member that is removed', () => {
     expect(d.rounds).toEqual([1]);
   });
 
-  it('does not hold up the end of the transport', async () => {
+  it('does not delay the closing of the transport', async () => {
     const a = await start(A, { limits: { ...LIMITS, closeTimeoutMs: 50 } });
     const d = await start(D, { peers: { a: a.address } });
     const proxy = await newProxy(d);
@@ -255,7 +256,7 @@ describe('a member that is removed', () => {
     expect(a.transport.peerFacts(D)).toBeUndefined();
   });
 
-  it('gets no more of a snapshot', async () => {
+  it('stops receiving a snapshot that was being sent to it', async () => {
     const a = await start(A);
     const d = await start(D, { peers: { a: a.address } });
     let begun = false;

@@ -26,12 +26,12 @@ it.each([
   [{ secret: 7 }, /as the secret/],
   [{ tls: { cert: '', key: '' } }, /server, client/],
   [{ judge: true }, /judge/],
-])('refuses the option %o', (options, message) => {
+])('the transport refuses the option %o', (options, message) => {
   expect(() => create(options)).toThrow(message);
 });
 
 it.each([undefined, () => void JSON.parse('')])(
-  'warns the process where onWarning is missing or throws: %#',
+  'the transport emits a process warning if onWarning is missing or throws: %#',
   async (onWarning) => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
     const transport = create({ onWarning });

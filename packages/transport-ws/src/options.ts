@@ -15,13 +15,13 @@ export interface WebSocketTransportOptions extends Partial<Omit<PeerHooks, 'fact
   readonly id: NodeId;
   /** Nodes of other clusters are refused. 1 to 128 visible ASCII characters. */
   readonly clusterId: string;
-  /** Where peers connect to. `host` without brackets; port 0 takes any free one. */
+  /** The address on which this node listens for peers. `host` has no brackets, and port 0 selects any free port. */
   readonly listen: HostAndPort;
-  /** All peers; an entry for this node itself is left out. */
+  /** All peers. An entry for this node itself is ignored. */
   readonly peers: PeerAddresses;
   /** Shared by all nodes of the cluster. Proves membership; does not encrypt. Default: none. */
   readonly secret?: string | Uint8Array;
-  /** Sent to every peer in the handshake. A function is called for each handshake. */
+  /** The facts that are sent to every peer in the handshake. If this is a function, it is called for each handshake. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
   readonly clock: Clock;
   /**
@@ -50,7 +50,7 @@ const CLUSTER_ID = /^[\x21-\x7e]{1,128}$/;
 /** A generous bound on the size of a greeting without its facts. */
 const GREETING_BYTES = 1_024;
 
-/** @internal Fails with `invalid_argument`. */
+/** @internal Validates the options and fills in the defaults. Fails with `invalid_argument`. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
   checkKinds(options);
   const { id, clusterId, listen, facts = {}, secret } = options;
@@ -78,7 +78,10 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
   };
 }
 
-/** Not every caller uses TypeScript, and most of these would fail only when the first peer connects. */
+/**
+ * Checks the types of the options at run time. Not every caller uses TypeScript, and most wrong types would otherwise
+ * cause a failure only when the first peer connects.
+ */
 function checkKinds(options: unknown): void {
   if (!isObject(options)) throw invalid('expected an object of options');
   const { listen, peers, clock, random, secret, tls } = options;

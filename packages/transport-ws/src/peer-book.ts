@@ -3,9 +3,10 @@ import type { NodeId } from '@seaworthy/core';
 import { isAddress } from './address.ts';
 
 /**
- * Who the peers are, and where they are dialled. A peer is either "given", by the options or `setPeer`, or "told" by
- * the cluster's configuration. A given peer stays until it is removed. Each configuration replaces the peers of the
- * previous one, and its addresses take precedence over given addresses.
+ * Tracks the peers and the addresses at which they are dialled. A peer is "given" if it comes from the options or
+ * `setPeer`, and "told" if it comes from the cluster's configuration. A given peer stays until it is removed. Each
+ * configuration replaces the told peers of the previous configuration. Told addresses take precedence over given
+ * addresses.
  */
 export class PeerBook {
   #me: NodeId;
@@ -14,7 +15,7 @@ export class PeerBook {
   /** The invalid addresses in the latest configuration. */
   #unusable: ReadonlyMap<NodeId, string> = new Map();
 
-  /** `given` has been checked. */
+  /** The addresses in `given` must already be validated. */
   constructor(me: NodeId, given: ReadonlyMap<NodeId, string>) {
     this.#me = me;
     this.#given = new Map(given);
@@ -40,18 +41,19 @@ export class PeerBook {
     return this.addressesOf(peer)[0] ?? null;
   }
 
-  /** The addresses at which `peer` may be: first the one from the configuration, then the given one. */
+  /** The possible addresses of `peer`: first its address from the configuration, then its given address. */
   addressesOf(peer: NodeId): readonly string[] {
     return [this.#told.get(peer), this.#given.get(peer)].filter((address) => typeof address === 'string');
   }
 
-  /** `address` has been checked. */
+  /** Adds a given peer. `address` must already be validated. */
   give(peer: NodeId, address: string): void {
     this.#given.set(peer, address);
   }
 
   /**
-   * Takes the peers of the current configuration. Returns the invalid addresses, each only the first time it appears.
+   * Sets the told peers from the current configuration. Returns the invalid addresses, each only the first time that it
+   * appears.
    */
   tell(peers: ReadonlyMap<NodeId, string | null>): readonly (readonly [NodeId, string])[] {
     const told = new Map<NodeId, string | null>();

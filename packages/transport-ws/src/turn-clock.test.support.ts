@@ -5,7 +5,10 @@ const time = new VirtualClock();
 const pending = new Set<object>();
 let nextTick: NodeJS.Timeout | null = null;
 
-/** Goes on by a millisecond at most in each turn of the event loop, while a timer is set. */
+/**
+ * Returns the virtual clock. While a timer is set, the clock advances by at most one millisecond per turn of the event
+ * loop.
+ */
 function running(): VirtualClock {
   nextTick ??= setTimeout(() => {
     nextTick = null;
@@ -16,8 +19,8 @@ function running(): VirtualClock {
 }
 
 /**
- * Time for nodes that talk over real sockets within one process. When a busy machine lets the process wait, time stands still
- * for it: no peer seems silent that could not speak.
+ * A clock for nodes that talk over real sockets within one process. It stops while a busy machine keeps the process
+ * waiting, so that a peer never seems silent merely because it had no chance to run.
  */
 export const turnClock: Clock = {
   monotonicNow: () => running().monotonicNow(),

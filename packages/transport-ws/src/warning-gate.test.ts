@@ -21,13 +21,13 @@ describe('WarningGate', () => {
     expect(messages[21]).toBe('garbage 51');
   });
 
-  it('says the same thing once per minute', () => {
+  it('repeats the same warning only once per minute', () => {
     const clock = new VirtualClock();
     const messages: string[] = [];
     const gate = new WarningGate(clock, ({ message }) => messages.push(message));
     for (let second = 0; second < 150; second++) {
       gate.warn(new TransportError('unknown_node', 'd is not a peer of a'));
-      // Too many others for all their texts to be remembered.
+      // Raise so many other warnings that the gate cannot remember all of their texts.
       for (let n = 0; n < 10; n++) gate.warn(new TransportError('bad_frame', `garbage ${second} ${n}`));
       clock.advance(1_000);
     }

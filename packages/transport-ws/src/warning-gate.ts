@@ -9,8 +9,8 @@ const REPEAT_AFTER_MS = 60_000;
 const MAX_REMEMBERED = 64;
 
 /**
- * Rate-limits warnings, so that rejected peers cannot flood the log. It lets a few through per second, each text once per
- * minute, and counts the rest.
+ * Rate-limits warnings, so that rejected peers cannot flood the log. It lets a few warnings through per second, and
+ * each distinct text only once per minute. The suppressed warnings are counted.
  */
 export class WarningGate {
   readonly #clock: Clock;

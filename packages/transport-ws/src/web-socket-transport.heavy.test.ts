@@ -87,11 +87,11 @@ const OFFER = {
 };
 
 async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
-  // Nothing.
+  // Intentionally empty.
 }
 
-describe('connections', () => {
-  it('notices a peer that fell silent, and has a fresh connection soon after the heal', async () => {
+describe('a transport with connections to its peers', () => {
+  it('notices a peer that fell silent, and reconnects soon after the network heals', async () => {
     const world = newWorld({ limits: QUICK });
     const atB = handler();
     const a = world.create(A);
@@ -112,7 +112,7 @@ describe('connections', () => {
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
-  it('redials a dead connection while the one from the peer still works', async () => {
+  it('redials a dead outbound connection while the inbound connection still works', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());
@@ -128,7 +128,7 @@ describe('connections', () => {
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
-  it('gives up a dead connection by its own limits if the peer is more patient', async () => {
+  it('abandons a dead connection according to its own limits, even if the peer tolerates a longer silence', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     const b = world.create(B, { limits: { ...QUICK, maxSilentPings: 1_000_000 } });
@@ -146,7 +146,7 @@ describe('connections', () => {
     expect(world.warnings.map(({ code, peer }) => [code, peer])).toContainEqual(['unreachable', B]);
   });
 
-  it('stays open without messages', async () => {
+  it('keeps an idle connection open', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     const b = await world.start(B, handler());
@@ -188,7 +188,7 @@ describe('connections', () => {
     });
   });
 
-  it('keeps a slow connection on which one frame takes longer than silence is tolerated', async () => {
+  it('keeps a slow connection open even if one frame takes longer than the tolerated silence', async () => {
     const world = newWorld({ limits: { pingIntervalMs: 100, maxSilentPings: 8 } });
     const atB = handler();
     const a = await world.start(A, handler());
@@ -202,7 +202,7 @@ describe('connections', () => {
     expect(proxy.accepted).toBe(1);
   });
 
-  it('sends what one caller produced as one frame, in order, without waiting for the event loop', async () => {
+  it('sends the messages of one caller as one frame, in order, without waiting for the event loop', async () => {
     const world = newWorld();
     const atB = handler();
     const a = await world.start(A, handler());
@@ -230,8 +230,8 @@ describe('connections', () => {
   });
 });
 
-describe('limits', () => {
-  it('drops messages for a peer that does not read, in bounded memory, and says so at intervals', async () => {
+describe('a transport that reaches its limits', () => {
+  it('drops messages for a peer that does not read, keeps its memory bounded, and reports the loss at intervals', async () => {
     const limits = { maxFrameBytes: 200_000, maxQueueBytes: 1_000_000, unreachableIntervalMs: 100 };
     const world = newWorld({ limits });
     const atA = handler();
@@ -255,7 +255,7 @@ describe('limits', () => {
     expect(status()?.messagesDropped).toBeGreaterThan(10);
   });
 
-  it('drops a message that fits in no frame, and sends the others in several', async () => {
+  it('drops a message that is too large for a frame, and sends the other messages in several frames', async () => {
     const world = newWorld({ limits: { maxFrameBytes: 10_000 } });
     const atB = handler();
     const a = await world.start(A, handler());
@@ -272,7 +272,7 @@ describe('handshakes over sockets', () => {
   it.each<[string, Partial<WebSocketTransportOptions>, string]>([
     ['another cluster', { clusterId: 'other' }, 'wrong_cluster'],
     ['another secret', { secret: 'wrong' }, 'unauthenticated'],
-  ])('refuse %s on both sides, again and again, without harm', async (_what, options, code) => {
+  ])('refuse %s on both sides, repeatedly and without harm', async (_what, options, code) => {
     const world = newWorld({ secret: 'right', limits: { minBackoffMs: 5, maxBackoffMs: 20 } });
     const [atA, atB] = [handler(), handler()];
     const a = await world.start(A, atA);
@@ -290,7 +290,7 @@ describe('handshakes over sockets', () => {
     await until('a connection with an honest node', () => isOpen(a, C) && isOpen(c, A));
   });
 
-  it('let a newer connection of the same peer take over', async () => {
+  it('let a newer connection from the same peer replace the older connection', async () => {
     const world = newWorld();
     const b = await world.start(B, handler());
     const first = await world.start(A, handler());
@@ -304,7 +304,7 @@ describe('handshakes over sockets', () => {
 });
 
 describe('snapshots over sockets', () => {
-  it('reject with codes and say whether to try again', async () => {
+  it('fail with error codes that say whether a retry can help', async () => {
     const world = newWorld();
     const a = await world.start(A, handler());
     const busy = Object.assign(new Error('busy'), { retryable: true });
@@ -331,7 +331,7 @@ describe('snapshots over sockets', () => {
     await expect(a.sendSnapshot(B, OFFER, () => noChunks())).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('survive a receiver that takes longer than its peers may be silent', async () => {
+  it('succeed even if the receiver takes longer than the tolerated silence', async () => {
     const world = newWorld({ limits: QUICK });
     const a = await world.start(A, handler());
     let store: () => void = () => undefined;
@@ -448,7 +448,7 @@ describe('createWebSocketTransport', () => {
     await expect(b.start(handler())).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('listens and dials on IPv6 where there is IPv6', async (context) => {
+  it('listens and dials on IPv6 if the machine supports it', async (context) => {
     const world = newWorld({ listen: { host: '::1', port: 0 } });
     const atB = handler();
     const b = world.create(B);
@@ -487,7 +487,7 @@ describe('TLS', () => {
     expect(isOpen(stranger, B)).toBe(false);
   });
 
-  it('can be introduced on one node after the other, and certificates renewed', async (context) => {
+  it('can be enabled on one node at a time, and allows certificates to be renewed', async (context) => {
     const [old, tls] = [mutualTls(), mutualTls()];
     if (old === null || tls === null) return context.skip('no openssl here');
     const world = newWorld();
@@ -516,7 +516,7 @@ describe('TLS', () => {
     expect(isOpen(b, A)).toBe(false);
   });
 
-  it('does not wait for the handshakes of strangers when it closes', async (context) => {
+  it("does not delay the closing of the transport while a stranger's handshake is unfinished", async (context) => {
     const tls = mutualTls();
     if (tls === null) return context.skip('no openssl here');
     const world = newWorld({ tls, limits: { handshakeTimeoutMs: 600_000 } });
@@ -524,7 +524,7 @@ describe('TLS', () => {
     const stranger = connect(a.address().port, '127.0.0.1');
     const ended = new Promise((resolve) => stranger.on('close', resolve).on('error', () => undefined));
     await new Promise((resolve) => stranger.on('connect', resolve));
-    // The first bytes of a handshake that never goes on.
+    // Send the first bytes of a TLS handshake, and never finish it.
     stranger.write(Buffer.from([0x16, 0x03, 0x01, 0x02, 0x00]));
     stranger.resume();
     await a.close();

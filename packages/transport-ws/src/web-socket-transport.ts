@@ -91,8 +91,8 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Listens, answers questions and may {@link ask} them; peers are told to try again until {@link start}. Fails with
-   * `listen_failed` or `closed`.
+   * Starts listening. From now on, the transport answers questions and may {@link ask} them. Until {@link start} is
+   * called, peers that connect are told to try again later. Fails with `listen_failed` or `closed`.
    */
   async open(): Promise<void> {
     if (this.#closed !== null) throw this.#closedError();
@@ -115,7 +115,10 @@ export class WebSocketTransport implements Transport {
     for (const peer of this.#peers.peers()) this.#dial(peer);
   }
 
-  /** Takes another id, before {@link start}: a node may learn from others which one is free. */
+  /**
+   * Changes this node's id, which is possible only before {@link start}. This lets a node first ask other nodes which
+   * id is free.
+   */
   rename(id: NodeId): void {
     if (this.#handler !== null)
       throw new TransportError('closed', 'the id of a started transport cannot be changed');
@@ -145,14 +148,14 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * @internal Sends a question that needs no answer on the link to a peer. It arrives unless that connection ends. False if the
-   * link is down, has a backlog, or uses no control frames.
+   * @internal Sends a notice, which is a question that needs no answer, on the link to a peer. The notice arrives
+   * unless that connection ends. Returns false if the link is down, has a backlog, or does not use control frames.
    */
   notify(peer: NodeId, question: unknown): boolean {
     return this.#links.get(peer)?.notify(questionFrame(question, this.#resolved.limits, 'notice')) ?? false;
   }
 
-  /** Uses other certificates for new connections. Only for a transport that was created with `tls`. */
+  /** Uses the new certificates for new connections. The transport must have been created with `tls`. */
   renewTls(tls: TransportTls): void {
     if (this.#resolved.tls === null)
       throw new TransportError('invalid_argument', 'this transport was created without tls');
@@ -180,13 +183,13 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Takes the members of the newest configuration, with their addresses if the configuration has them. These take
-   * precedence over addresses from the options or {@link setPeer}. A member without any address can send messages, but
-   * cannot be answered.
+   * Sets the members of the newest configuration, with their addresses if the configuration has them. These addresses
+   * take precedence over addresses from the options or {@link setPeer}. A member without any address can send messages,
+   * but cannot be answered.
    *
-   * Nodes from the options or {@link setPeer} stay peers whether or not they are members. A node that is about to be
-   * added must be able to connect, and a removed node must be able to learn of its removal. Links to all other nodes
-   * are closed once their queued messages are sent, and those nodes are refused.
+   * Nodes from the options or {@link setPeer} stay peers whether or not they are members. This is because a node that
+   * is about to be added must be able to connect, and a removed node must be able to learn of its removal. Links to all
+   * other nodes are closed once their queued messages are sent, and those nodes are refused.
    */
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#peers.peers();
@@ -199,8 +202,8 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Forgets a peer, whatever its source. The peer is no longer dialled, and is refused until the configuration or
-   * {@link setPeer} names it again.
+   * Forgets a peer, no matter how it was added. The peer is no longer dialled, and is refused until the configuration
+   * or {@link setPeer} names it again.
    */
   removePeer(peer: NodeId): void {
     this.#peers.remove(peer);
@@ -211,7 +214,10 @@ export class WebSocketTransport implements Transport {
     if (this.#closed === null) this.#links.get(to)?.send(message);
   }
 
-  /** Fails with a {@link TransportError}: `refused` by the receiver, `aborted` by the source, or any fault of the connection. */
+  /**
+   * Sends a snapshot. Fails with a {@link TransportError}, whose code is `refused` if the receiver declined the
+   * snapshot, and `aborted` if its source failed. Other codes are faults of the connection.
+   */
   async sendSnapshot(to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void> {
     if (this.#handler === null || this.#closed !== null) throw this.#closedError();
     const address = this.#whereIs(to);
@@ -244,12 +250,14 @@ export class WebSocketTransport implements Transport {
     return [...this.#links.values()].map((link) => link.status());
   }
 
-  /** Measures the connections with peers that open from now on; `observe` is called once for each. */
+  /** Measures the peer connections that are opened from now on. `observe` is called once for each connection. */
   observeTraffic(observe: (peer: NodeId) => TrafficObserver): void {
     this.#observe = observe;
   }
 
-  /** Leaves out the round trips, which only the link to a peer measures. */
+  /**
+   * An observer that counts only bytes. Round trips are measured only on the link that carries this node's messages.
+   */
   #bytesObserver(peer: NodeId): TrafficObserver | null {
     const observer = this.#observe(peer);
     return observer && { onSent: observer.onSent, onReceived: observer.onReceived };
@@ -364,7 +372,7 @@ export class WebSocketTransport implements Transport {
       connection.fail(this.#closedError());
       return;
     }
-    // It may have been removed between its greeting and its proof.
+    // The peer may have been removed between its greeting and its proof.
     if (!this.#peers.knows(from)) {
       connection.fail(this.#notAPeer(from));
       return;

@@ -29,7 +29,8 @@ for await (const request of createInterface({ input: process.stdin })) {
 }
 
 function time({ model, operations }) {
-  // The young generation: all that the last check left. A full collection would throw compiled code away as well.
+  // Collect only the young generation, which holds all the garbage of the last check. A full collection would also
+  // discard compiled code.
   globalThis.gc({ type: 'minor' });
   const begin = process.hrtime.bigint();
   const { verdict } = check(operations, model, options);

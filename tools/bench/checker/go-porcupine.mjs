@@ -12,9 +12,11 @@ const run = promisify(execFile);
 const TIMING = fileURLToPath(new URL('timing_test.go', import.meta.url));
 
 /**
- * Compiles the tests of a checkout of Porcupine, with one more that times checks; the checkout is left as it is.
+ * Compiles the tests of a checkout of Porcupine, together with an extra test that times checks. The checkout is not
+ * modified.
  *
- * @returns `skipped`, if it cannot be, with the reason and how to mend it.
+ * @returns an object with `skipped` if the tests cannot be compiled. It gives the reason, and says how to fix the
+ * problem.
  */
 export async function buildGoPorcupine(checkout) {
   if (checkout === undefined || !existsSync(join(checkout, 'porcupine_test.go'))) {

@@ -1,4 +1,5 @@
-// Histories of registers that work, as clients of a store would record them, with one stale read put in if asked for.
+// Generates histories of correct registers, as the clients of a store would record them. One stale read can be inserted
+// on request.
 
 /** A small seeded generator (mulberry32) of numbers from 0 up to, not including, 1. */
 export function generator(seed) {
@@ -12,12 +13,15 @@ export function generator(seed) {
 }
 
 /**
- * The clients write values that were not written before, or read, half and half, one operation after another. Each
- * takes effect at a random point while it is open. The given part of the writes is never answered: it takes effect
- * late, or not at all, and its client goes on under another name. Values are unique within a key.
+ * Generates a history in which each client runs one operation at a time. Half of the operations are reads, and the
+ * other half write a value that is unique within its key. Each operation takes effect at a random moment between its
+ * call and its return.
  *
- * @param keys 0 for one register without a key.
- * @param stale whether a read in the middle finds a value that had been overwritten before it began.
+ * The fraction `pending` of the writes is never answered. Such a write may take effect late or not at all, and its
+ * client continues under another name.
+ *
+ * @param keys the number of keys, or 0 for one register without a key.
+ * @param stale whether a read in the middle of the history returns a value that was overwritten before the read began.
  */
 export function registerHistory({ clients, operations: count, pending, keys = 0, stale = false, seed = 1 }) {
   const random = generator(seed);
@@ -62,7 +66,7 @@ export function registerHistory({ clients, operations: count, pending, keys = 0,
   return operations;
 }
 
-/** The registers, and the writes on their way to them whose clients will get no answer. */
+/** The registers, and the unanswered writes that have yet to take effect. */
 class Store {
   constructor(keys) {
     this.values = Array(keys).fill(null);
@@ -85,7 +89,10 @@ class Store {
     return null;
   }
 
-  /** A third takes effect at once, a third after some other operations, a third never. */
+  /**
+   * Handles an unanswered write. A third of such writes take effect at once, a third after some other operations, and a
+   * third never.
+   */
   lose(input, key, random) {
     const fate = random();
     if (fate < 1 / 3) this.apply(input, key);
@@ -93,7 +100,10 @@ class Store {
   }
 }
 
-/** Gives a read in the middle a value that had been overwritten, and that seen, before it began. */
+/**
+ * Makes a read in the middle of the history stale. It gets a value that had been overwritten before the read began, and
+ * whose replacement another read had already seen.
+ */
 function spoil(operations) {
   for (let at = operations.length >> 1; at < operations.length; at++) {
     const read = operations[at];

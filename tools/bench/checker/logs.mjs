@@ -7,14 +7,17 @@ import { median, round, sum } from '@seaworthy/test-support';
 import { Answerer } from './process.mjs';
 
 const OURS = fileURLToPath(new URL('answer.mjs', import.meta.url));
-/** Of one check, in seconds, for both. */
+/** The time limit of one check in seconds, for both checkers. */
 const TIME_LIMIT = 20;
 const WARM_UP = 6;
-/** Warm, each log is decided this many times in a row: the first one finds the caches full of the other's work. */
+/**
+ * In a warm process, each log is checked this many times in a row, because the first check finds the CPU caches filled
+ * by the other checker.
+ */
 const IN_A_ROW = 3;
 const KV_LOGS = ['c01-ok', 'c01-bad', 'c10-ok', 'c10-bad', 'c50-ok', 'c50-bad'];
 
-/** The logs of Porcupine's tests that hold operations, as requests. */
+/** Returns a request for each log in Porcupine's test data that contains operations. */
 function requests(testData) {
   const logs = readdirSync(join(testData, 'jepsen')).filter((file) => /^etcd_\d+\.log$/.test(file));
   const etcd = logs
@@ -24,8 +27,9 @@ function requests(testData) {
 }
 
 /**
- * Lets both decide every log in turn, in one run: `warm` in processes that have decided all of them before, the median
- * of a few in a row; `cold` in fresh ones, which decide each once. Throws if their verdicts differ.
+ * Runs this checker and Porcupine alternately on every log. The `warm` times come from processes that have checked all
+ * logs before, and are the median of a few consecutive checks. The `cold` times come from fresh processes, which check
+ * each log once. Throws if the verdicts of the two checkers differ.
  */
 export async function compareLogs(go, rounds) {
   const groups = requests(go.testData);
@@ -48,7 +52,7 @@ export async function compareLogs(go, rounds) {
   return summarize(groups, timings);
 }
 
-/** Each request to both, one after the other; who comes first changes. */
+/** Sends each request to both checkers, one after the other. Their order alternates between rounds. */
 async function decide([ours, go], lines, times, timings, at) {
   for (const line of lines) {
     const order = at % 2 === 0 ? [ours, go] : [go, ours];
@@ -85,7 +89,7 @@ function summarize({ etcd, kv }, timings) {
   return { rows, files, slower: files.filter((file) => file['ours ms'] > file['Go ms']).length };
 }
 
-/** What all of the lines took together, in each round. */
+/** The total time of all the given requests, for each round. */
 function totals(byLine, lines, side) {
   const all = lines.map((line) => byLine.get(line)[side]);
   return all[0].map((_, at) => sum(all.map((times) => times[at])));

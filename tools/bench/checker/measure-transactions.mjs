@@ -14,7 +14,7 @@ async function judge() {
   return { ...times, verdict, proved, holds, anomalies: anomalies.map(({ type }) => type), ok: stats.ok };
 }
 
-/** The time of the calls alone, without reading the file and splitting it. */
+/** Times only the calls of `JSON.parse`, not the reading and splitting of the file. */
 async function parse() {
   let ms = 0;
   let rest = '';

@@ -1,4 +1,4 @@
-// Makes one history in this fresh process and checks it: once cold, then as often as told warmed up. Prints JSON.
+// Generates one history in this fresh process, and checks it once cold and then `warmRounds` more times. Prints JSON.
 import { readFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 

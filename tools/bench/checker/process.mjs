@@ -9,7 +9,7 @@ const run = promisify(execFile);
 /** A checker may search one history for minutes. */
 const ANSWER_MS = 3_600_000;
 
-/** Runs a program of this folder in a process of its own; what it prints is JSON. */
+/** Runs a program from this folder in a new process, and parses its output as JSON. */
 export async function runFresh(program, argument, nodeFlags = []) {
   const file = fileURLToPath(new URL(program, import.meta.url));
   const args = [...nodeFlags, file, JSON.stringify(argument)];
@@ -17,7 +17,7 @@ export async function runFresh(program, argument, nodeFlags = []) {
   return JSON.parse(stdout);
 }
 
-/** A process that answers one line with another, `answer …`. */
+/** A process that answers each input line with a line of the form `answer …`. */
 export class Answerer {
   #process;
   #lines;
@@ -27,7 +27,7 @@ export class Answerer {
     this.#lines = createInterface({ input: this.#process.stdout })[Symbol.asyncIterator]();
   }
 
-  /** The words of the answer. */
+  /** Sends a line, and returns the words of the answer. */
   async ask(line) {
     this.#process.stdin.write(`${line}\n`);
     for (;;) {

@@ -8,7 +8,7 @@ import { registerHistory } from './histories.mjs';
 import { runFresh } from './process.mjs';
 
 const MILLION = 1_000_000;
-/** Of one check by the search alone, in seconds. */
+/** The time limit in seconds for one check that uses only the search, without fast paths. */
 const SEARCH_LIMIT = 20;
 
 const SHAPES = [5, 10, 20].flatMap((clients) =>
@@ -32,7 +32,9 @@ function expectVerdict({ verdict, reason }, shape) {
   );
 }
 
-/** The first check of a fresh process, with and without explanations, and the later ones with them. */
+/**
+ * Times the first check in a fresh process, with and without explanations, and then further checks with explanations.
+ */
 export async function measureGrid(rounds) {
   const rows = [];
   for (const shape of SHAPES) {
@@ -50,7 +52,7 @@ export async function measureGrid(rounds) {
   return rows;
 }
 
-/** Makes as many fresh processes check the history. */
+/** Checks the history in `rounds` fresh processes. */
 async function repeat(rounds, task, nodeFlags = []) {
   const runs = [];
   for (let at = 0; at < rounds; at++) runs.push(await runFresh('measure.mjs', task, nodeFlags));
@@ -98,7 +100,7 @@ export async function measureGrowth() {
   return { rows, exponent: round(exponent), expected: round(expected) };
 }
 
-/** Of the straight line through the logarithms, by least squares. */
+/** The slope of the least-squares line through the logarithms of the points. */
 function slope(points) {
   const logs = points.map(([x, y]) => [Math.log(x), Math.log(y)]);
   const mean = (at) => logs.reduce((total, point) => total + point[at], 0) / logs.length;
@@ -107,7 +109,7 @@ function slope(points) {
   return covariance / logs.reduce((total, [x]) => total + (x - meanX) ** 2, 0);
 }
 
-/** By the search without fast paths, and in Go if it is there. */
+/** Times the search without fast paths, and Porcupine in Go if it is available. */
 export async function measureSearch(go) {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-bench-checker-'));
   const rows = [];
@@ -134,7 +136,7 @@ export async function measureSearch(go) {
 
 async function checkInGo(go, shape, file) {
   await writeFile(file, goEvents(registerHistory(shape)));
-  // It may come to hold several gigabytes: a process for each.
+  // Use a new process for each history, because a check may use several gigabytes.
   const process = go.start(SEARCH_LIMIT);
   const [verdict, nanos] = await process.ask(`register ${file} 1`);
   await process.end();

@@ -9,7 +9,10 @@ import { runFresh } from './process.mjs';
 
 const VALID = { model: 'list-append', level: 'strict-serializable', sessions: 10, anomalies: 0 };
 
-/** `anomalies` is how many transactions meet each of the database's faults; not all of them do harm. */
+/**
+ * The histories to measure. `anomalies` is the number of transactions that each of the database's faults affects. Not
+ * all of those transactions produce an anomaly.
+ */
 function histories(transactions) {
   const valid = { ...VALID, transactions };
   return {
@@ -24,10 +27,10 @@ function histories(transactions) {
 }
 
 /**
- * Reads and judges histories of simulated databases, each in fresh processes. Throws if a database without faults is
- * accused at its own level, or nothing is found in the others.
+ * Reads and checks histories of simulated databases, each in fresh processes. Throws if the checker reports a violation
+ * for a fault-free database at that database's own isolation level, or finds no violation in the other histories.
  *
- * @param keep a folder in which the histories stay, and are found by the next run.
+ * @param keep a folder in which the histories are kept, so that the next run can reuse them.
  */
 export async function measureTransactions({ transactions, rounds, keep }) {
   const folder = keep ?? (await mkdtemp(join(tmpdir(), 'seaworthy-bench-checker-')));

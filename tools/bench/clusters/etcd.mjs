@@ -8,7 +8,10 @@ import { withEtcdTarget } from './seaworthy.mjs';
 
 const run = promisify(execFile);
 
-/** The etcd to compare with and the etcdctl beside it. Undefined if no program is named and none is installed. */
+/**
+ * Finds the etcd to compare with, and the etcdctl next to it. Returns undefined if no program was named and etcd is not
+ * installed.
+ */
 export async function findEtcd(named) {
   const program = named ?? 'etcd';
   const version = await etcdVersion(program);

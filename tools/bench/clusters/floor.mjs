@@ -8,7 +8,10 @@ const FOLLOWER = fileURLToPath(new URL('../floor/follower.mjs', import.meta.url)
 const LEADER = fileURLToPath(new URL('../floor/leader.mjs', import.meta.url));
 const GRPC_SERVER = fileURLToPath(new URL('../floor/grpc-server.mjs', import.meta.url));
 
-/** The same bytes, syncs and WebSocket hops as a cluster's, with no Raft, no store and no sessions. */
+/**
+ * Starts the floor, a baseline that has the same bytes, syncs and WebSocket hops as a cluster, but no Raft, no store
+ * and no sessions.
+ */
 export async function startFloor(directory, { nodes = 3, nodeFlags = [] } = {}) {
   const followers = [];
   for (let position = 2; position <= nodes; position++)

@@ -13,7 +13,7 @@ export async function startWithEtcdApi(directory, options) {
   return withEtcdTarget(await startSeaworthy(directory, options));
 }
 
-/** The load goes straight to the leader, which suits etcd best. */
+/** Sends the load directly to the leader, which is the best case for etcd. */
 export async function withEtcdTarget(cluster) {
   const [host, port] = cluster.endpoints[await cluster.leader()].split(':');
   return { ...cluster, target: { system: 'etcd', host, port: Number(port) } };

@@ -9,7 +9,7 @@ import { freePorts, until } from '@seaworthy/test-support';
 import { spawnProgram, stop } from '@seaworthy/test-support/servers';
 
 const run = promisify(execFile);
-/** Debian's, whose manifest names the libraries. */
+/** Debian's jar, whose manifest lists the libraries that it needs. */
 const JAR = '/usr/share/java/zookeeper.jar';
 const NODES = 3;
 const START_MS = 60_000;
@@ -28,13 +28,13 @@ export async function findZooKeeper() {
     compared:
       'a put is setData, synced by a majority; a linearizable get is sync and getData, which asks no majority; ' +
       'a serializable get is getData',
-    // The JVM's compiler needs longer than V8's.
+    // The JVM's just-in-time compiler needs a longer warm-up than V8's.
     heatFactor: 4,
     start: (directory) => startZooKeeper(directory, label),
   };
 }
 
-/** Debian's settings, which leave `forceSync` on. The load goes straight to the leader. */
+/** Starts ZooKeeper with Debian's settings, which leave `forceSync` on. The load goes directly to the leader. */
 async function startZooKeeper(directory, label) {
   const ports = await freePorts(3 * NODES);
   const clientPorts = ports.slice(0, NODES);
@@ -73,7 +73,7 @@ async function startZooKeeper(directory, label) {
   }
 }
 
-/** The leader's port, once all others follow it. */
+/** The leader's port, once all other servers follow the leader. */
 async function findLeader(ports) {
   const modes = await Promise.all(
     ports.map(async (port) => {

@@ -1,4 +1,4 @@
-// What the client library adds to a web page: all of it, bundled by esbuild.
+// Measures the size that the whole client library adds to a web page when esbuild bundles it.
 // npx nx run tools:bench bundle
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, gzipSync } from 'node:zlib';

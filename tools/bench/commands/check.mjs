@@ -1,8 +1,8 @@
-// Whether anything became slower: measures this checkout and the last release in alternating rounds. Ends with 1 if a
-// figure is worse by more than the tolerance, and again so on new clusters.
-// npx nx run tools:bench check [--tolerance 0.15] [--against DIRECTORY: a built checkout, in the place of the release]
-//   [--only native,etcd-api,quiet: the last is idle nodes and single requests] [--dir DIRECTORY]
-//   [--short: too briefly to measure, and so without a verdict]
+// Checks for performance regressions by measuring this checkout and the last release in alternating rounds. Exits with
+// 1 if a figure is worse by more than the tolerance, and is worse again in a second measurement on new clusters.
+// npx nx run tools:bench check [--tolerance 0.15] [--against DIRECTORY: a built checkout, instead of the release]
+//   [--only native,etcd-api,quiet: "quiet" measures idle nodes and single requests] [--dir DIRECTORY]
+//   [--short: runs too briefly to measure, and so gives no verdict]
 import { parseArgs } from 'node:util';
 
 import { buildLastRelease } from '../../release/last-release.mjs';

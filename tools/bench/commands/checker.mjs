@@ -1,15 +1,18 @@
-// How fast the checker is. Prints tables, and writes their rows to a file of JSON:
-//   1. Registers with unique values, correct and with one stale read: the first check of a fresh process, without and
-//      with explanations, and the median of more in the same process. Asked for: decided in under 50 ms.
-//   2. A million operations, on one register and on 1,000 keys, in fresh processes: the first check, and the most memory
-//      that the process ever held, the history included. Asked for: under 1 s and under 1 GiB.
-//   3. The logs that Porcupine is tested with: the search alone, without fast paths, explanations and reading, against
-//      Porcupine's own models and readers in Go, in one run and in turn; both collect their garbage before each check,
-//      which is not timed. Asked for: at least 3 times as fast.
-//   With --long: 4. the growth up to ten million operations, and 5. the histories of 1. with the search alone and in Go.
-//   6. A million transactions of simulated databases, read from a file and judged at all levels in a fresh process.
-//      Asked for: at most 3 times as long as JSON.parse of the lines, and under 1 GiB; at most 12 times as long as a
-//      tenth of them; with 100 sessions at most twice as long as with 10. --keep leaves the histories in a folder.
+// Measures the speed of the checker. Prints tables, and writes their rows to a JSON file.
+//   1. Registers with unique values, both correct and with one stale read. It times the first check in a fresh process,
+//      without and with explanations, and the median of further checks in the same process. Target: a verdict in under
+//      50 ms.
+//   2. A million operations, on one register and on 1,000 keys, in fresh processes. It measures the time of the first
+//      check, and the peak memory of the process, including the history. Target: under 1 s and under 1 GiB.
+//   3. The logs from Porcupine's tests. It times only the search, without fast paths, explanations and reading.
+//      Porcupine, with its own models and readers in Go, is timed alternately in the same run. Both checkers collect
+//      their garbage before each check, which is not timed. Target: at least 3 times as fast as Porcupine.
+//   4. With --long: how the cost grows up to ten million operations.
+//   5. With --long: the histories of item 1, checked by the search alone and by Porcupine.
+//   6. A million transactions of simulated databases, read from a file and checked at all levels in a fresh process.
+//      Targets: at most 3 times as long as JSON.parse of the lines, and under 1 GiB; at most 12 times as long as a
+//      tenth of the transactions; and at most twice as long with 100 sessions as with 10. --keep leaves the histories
+//      in a folder.
 // npx nx run tools:bench checker [--rounds 9] [--porcupine DIR] [--long] [--json FILE]
 //   [--only linearizability|isolation] [--transactions 1000000] [--keep DIR]
 import { mkdir, writeFile } from 'node:fs/promises';

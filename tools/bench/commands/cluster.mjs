@@ -1,11 +1,15 @@
-// What Seaworthy costs on real server processes on loopback, every write synced to a majority, next to the floor (the same
-// bytes, syncs and hops with no Raft and no store) and to the other stores that are installed, in one run. Prints tables,
-// the last of them against the targets, and writes all figures to a file of JSON as it goes.
-// npx nx run tools:bench [cluster] [--quick: some loads and the events, in short] [--short: everything, too briefly to measure]
-//   [--only TEXT, which may be said again: the sets targets, basic and summary; loads with TEXT in their name; the parts
-//     start, commands, idle, cold, steady, quiet and aged (only if named), watchers, etcd-api, etcdctl, join, replica, events, growth and alone]
-//   [--etcd PROGRAM] [--nats PROGRAM] [--against DIRECTORY: another built checkout, in the place of the others in loads]
-//   [--keys 1000000]: of the events and the join [--value-bytes 256]: of the events
+// Measures Seaworthy on real server processes on loopback, with every write synced to a majority. The same run measures
+// the other stores that are installed, and the floor, a baseline with the same bytes, syncs and hops but no Raft and no
+// store. Prints tables, the last of which compares the results with the targets. All figures are written to a JSON file
+// as they are measured.
+// npx nx run tools:bench [cluster] [--quick: short runs of some loads and the events]
+//   [--short: everything, too briefly to measure]
+//   [--only TEXT, repeatable: the sets targets, basic and summary; loads with TEXT in their name; the parts
+//     start, commands, idle, cold, steady, quiet and aged (only if named), watchers, etcd-api, etcdctl, join,
+//     replica, events, growth and alone]
+//   [--etcd PROGRAM] [--nats PROGRAM]
+//   [--against DIRECTORY: another built checkout, which replaces the other stores in the loads]
+//   [--keys 1000000: for the events and the join] [--value-bytes 256: for the events]
 //   [--rounds 5] [--seconds 1.5] [--heat 12] [--warmup 2] [--dir DIRECTORY] [--json FILE] [--picture FILE]
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -27,7 +31,8 @@ import { loadLine, partLines, showEvents, storeLines } from '../report.mjs';
 import { compareWithTargets } from '../targets.mjs';
 import { withWorkplace } from '../workplace.mjs';
 
-// Node.js would parse these certificates in every process that is started, which flatters the ratios to `node -e 0`.
+// Node.js would parse these certificates at the start of every process. That would slow down the baseline `node -e 0`
+// too, and make the ratios to it look better than they are.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
 const flags = readFlags();
@@ -77,7 +82,10 @@ async function findStores() {
   return found.filter(({ skipped }) => skipped === undefined);
 }
 
-/** Runs a part in a directory of its own. One that fails is recorded, and the next one finds a quiet machine. */
+/**
+ * Runs a part in its own directory. A failure is recorded, and all processes are stopped, so that the next part starts
+ * on an idle machine.
+ */
 async function runPart(name, options, measure) {
   const began = performance.now();
   const directory = await mkdtemp(join(options.directory, 'part-'));

@@ -1,6 +1,6 @@
-// What the protocol alone costs: three nodes in this process, messages handed over as they are, writes durable at once,
-// empty commands. Prints entries per second from proposal to commit on the leader, the median of several rounds, for
-// batches of several sizes and as many batches on their way.
+// Measures the Raft protocol alone. Three nodes run in this process, messages are passed without encoding, writes are
+// durable at once, and commands are empty. Prints the entries per second from proposal to commit on the leader, as the
+// median of several rounds. It does so for several batch sizes.
 // npx nx run tools:bench core
 import { BLANK } from '../../../packages/core/dist/raft/state.js';
 import { DEFAULT_LIMITS } from '../../../packages/core/dist/raft/config.js';
@@ -50,7 +50,7 @@ class Cluster {
     this.mail = [];
   }
 
-  /** Lets the logs not grow for ever, as snapshots would. */
+  /** Compacts the logs as snapshots would, so that they do not grow forever. */
   compact() {
     for (const [id, node] of this.nodes) {
       const { commit } = node.view();

@@ -1,7 +1,7 @@
-// etcd's API: three nodes of this project against three of etcd, with the same calls of gRPC to the leader of each, and
-// against the gRPC layer alone.
+// Measures etcd's API. It compares three nodes of this project with three nodes of etcd, sending the same gRPC calls to
+// each leader. It also measures the gRPC layer alone.
 // npx nx run tools:bench etcd-api [--only TEXT] [--rounds 5] [--seconds 1.5] [--etcd PROGRAM]
-//   [--against DIRECTORY: another built checkout, in the place of etcd]
+//   [--against DIRECTORY: another built checkout, instead of etcd]
 import { readFlags } from '../flags.mjs';
 import { ETCD_API_LOADS, measureEtcdApi } from '../parts/etcd-api.mjs';
 import { loadLine } from '../report.mjs';

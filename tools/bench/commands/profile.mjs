@@ -1,9 +1,12 @@
-// Where the CPU time of an operation goes: profiles the leader, the followers and the load program of a real cluster, and
-// prints microseconds per operation by stage and the most expensive functions. The stages of a process add up to its CPU
-// time: those of the main thread are samples by the clock, scaled to the CPU time of that thread, for on a busy machine it
-// does not run all the time; what other threads do (disk, compiler, garbage collection) is a line of its own.
+// Shows where the CPU time of an operation goes. It profiles the leader, the followers and the load program of a real
+// cluster, and prints the microseconds per operation for each stage, and the most expensive functions.
+//
+// The stages of a process add up to its CPU time. The main thread is sampled by the wall clock, and on a busy machine
+// it does not run all the time, so its samples are scaled to that thread's CPU time. The work of other threads (disk,
+// compiler, garbage collection) is shown on a separate line.
 // npx nx run tools:bench profile [--shape put] [--in-flight 1000] [--connections 1] [--value-bytes 256] [--keys 10000]
-//   [--etcd-api: the load goes through etcd's API] [--seconds 5] [--keep DIRECTORY for the .cpuprofile files] [-- flags of seaworthy-server]
+//   [--etcd-api: the load goes through etcd's API] [--seconds 5] [--keep DIRECTORY for the .cpuprofile files]
+//   [-- flags of seaworthy-server]
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -57,7 +60,8 @@ await inDirectory(undefined, async (directory) => {
 async function measure(directory, profiles) {
   const nodeFlags = ['--cpu-prof', `--cpu-prof-dir=${profiles}`, `--cpu-prof-interval=${SAMPLE_MICROS}`];
   const start = flags['etcd-api'] ? startWithEtcdApi : startSeaworthy;
-  // With source maps the command runs its modules, whose paths name the stages. Its bundle would be a single stage.
+  // With source maps enabled, the server runs its individual modules, whose paths identify the stages. If it ran its
+  // bundle, all time would count as a single stage.
   const cluster = await start(directory, {
     nodeFlags: [...nodeFlags, '--enable-source-maps'],
     flags: serverFlags,
@@ -75,7 +79,7 @@ async function measure(directory, profiles) {
     all: all - before[position].all,
     main: main - before[position].main,
   }));
-  // A process writes its profile when it ends by itself.
+  // A process writes its profile only if it exits normally.
   await loader.leave();
   await cluster.stop('SIGTERM');
   const files = await readdir(profiles);
@@ -87,7 +91,10 @@ async function measure(directory, profiles) {
   return { result, seconds: (to - from) / 1000, leader: accounts[leader], followers, load: accounts.at(-1) };
 }
 
-/** Microseconds per operation by stage, with what the profile does not see, and by function. */
+/**
+ * Computes the microseconds per operation by stage and by function. The stages include the time that the profile does
+ * not sample.
+ */
 function account({ stages, functions }, used, operations) {
   stages.delete(IDLE);
   functions.delete(IDLE);

@@ -1,4 +1,5 @@
-// What plain results cost a client: a scan with plain and with raw items, and gets, on one real server.
+// Measures the client's cost of building plain results. It runs gets, and a scan with plain and with raw items, against
+// one real server.
 // npx nx run tools:bench results [--keys 200000] [--value-bytes 100] [--rounds 5] [--against CHECKOUT]
 // With --against, the client of another built checkout is measured too.
 import { join, resolve } from 'node:path';

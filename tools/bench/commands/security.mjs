@@ -1,4 +1,5 @@
-// What encryption and access control cost: CPU time of three server processes for each put of 256 bytes, 1,000 in flight.
+// Measures the cost of encryption and access control, as the CPU time of three server processes per put of 256 bytes,
+// with 1,000 puts in flight.
 // npx nx run tools:bench security [--rounds 5] [--seconds 2]
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -36,7 +37,7 @@ await withWorkplace(undefined, async ({ directory }) => {
   const tls = join(directory, 'tls');
   execFileSync(process.execPath, [CERTS, 'certs', tls, 'node']);
   const ca = readFileSync(join(tls, 'ca.crt'), 'utf8');
-  // The plain status that a leader is found by goes on to work.
+  // TLS is optional, so that the unencrypted status request that finds the leader still works.
   const secure = ['--tls-dir', join(tls, 'node'), '--tls-optional'];
   const clusters = [];
   for (const [name, serverFlags, options] of [

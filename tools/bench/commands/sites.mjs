@@ -1,9 +1,10 @@
 // @ts-check
-// Seaworthy beside etcd where people run them: on a cloud disk, and across three regions. Measures puts and linearizable
-// gets with 1 and 64 in flight, the disk's writes for each put, and the time of a failover. The disk needs root on Linux.
+// Compares Seaworthy with etcd under realistic conditions: on a cloud disk, and across three regions. Measures puts and
+// linearizable gets with 1 and 64 in flight, the disk writes per put, and the duration of a failover. Limiting the disk
+// requires root on Linux.
 // npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 2: for each load] [--kills 5]
 //   [--etcd PROGRAM] [--against DIRECTORY: another built checkout, as a third column] [--dir DIRECTORY]
-//   [--short: too briefly to measure, and without the disk where it cannot be limited]
+//   [--short: runs too briefly to measure, and skips the disk if it cannot be limited]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -26,12 +27,15 @@ import { withWorkplace } from '../workplace.mjs';
  */
 
 const FULL = { rounds: 5, seconds: 2, heatSeconds: 2, warmupSeconds: 0.5, kills: 5 };
-/** Seaworthy's default. That of etcd is twice as long, which would decide the failover. */
+/**
+ * Seaworthy's default, which is used for etcd too. The default of etcd is twice as long, and would dominate the
+ * failover time.
+ */
 const ELECTION_TIMEOUT_MS = 500;
 const SHAPES = [
   shape('put', 1),
   shape('put', 64),
-  // One client sends its calls together. Separate clients leave it to the servers to gather them.
+  // A single client sends its calls in batches. With separate clients, the servers have to do the batching.
   shape('put', 64, 64),
   shape('get', 1),
   shape('get', 64),

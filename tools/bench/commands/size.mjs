@@ -1,4 +1,5 @@
-// What more keys cost: filling three real servers, restarting one, bringing one back whose disk is empty, and memory.
+// Measures the cost of a growing number of keys: the time to fill three real servers, to restart one of them, and to
+// bring back a server whose disk is empty, and the memory that they use.
 // npx nx run tools:bench size [--keys 1000000,10000000] [--value-bytes 16] [--dir DIRECTORY]
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
-// What the log costs beyond the disk: ratios of the store to a bare write + fdatasync of the same bytes on a preallocated
-// file, both measured in this run, in turn, by medians. Prints one line for each figure, with what is asked for.
+// Measures the overhead of the log beyond the cost of the disk. It compares the store with a bare write + fdatasync of
+// the same bytes on a preallocated file. The two are measured alternately in this run, and compared by their medians.
+// Prints one line for each figure, together with its target.
 // npx nx run tools:bench storage [directory on the disk to measure]
 import fs from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -17,9 +18,9 @@ import { openStorage } from '../../../packages/storage-fs/dist/index.js';
 
 const ROUNDS = 9;
 const ENTRY_BYTES = 256;
-/** Header, term and index of an entry stand before its data. */
+/** A record holds a header, a term and an index before the entry's data. */
 const RECORD_BYTES = 24 + 16 + ENTRY_BYTES;
-/** What a node keeps of its log in memory. */
+/** How much of its log a node keeps in memory. */
 const CACHE_BYTES = 32 * MIB;
 const READ_BYTES = 64 * MIB;
 const OPEN_BYTES = Number(process.env.SEAWORTHY_BENCH_OPEN_MIB ?? 1024) * MIB;
@@ -45,7 +46,10 @@ async function timed(count, run) {
   return median(times);
 }
 
-/** A bare file, full of zeros and synced; `append` writes a fixed number of bytes behind the ones before, and syncs. */
+/**
+ * The baseline: a plain file that is filled with zeros and synced. `append` writes a fixed number of bytes after the
+ * previous write, and syncs.
+ */
 class Floor {
   constructor(bytes) {
     this.fd = fs.openSync(join(root, `floor-${directories++}`), 'wx+');
@@ -131,7 +135,7 @@ function throughput(name, ours, bare) {
   );
 }
 
-/** Many callers, none of whom waits for another: what group commit is for. */
+/** Measures many independent callers, which is the case that group commit is meant for. */
 async function concurrent(name, sync) {
   const storage = await open({ sync });
   await storage.logStore.load();
@@ -146,7 +150,7 @@ async function concurrent(name, sync) {
   await storage.close();
 }
 
-/** How long appends take at worst while a snapshot of 64 MiB is written beside them, and the process's longest pause. */
+/** Measures the slowest append, and the longest pause of the process, while a snapshot of 64 MiB is being written. */
 async function pauseOfSnapshot() {
   const storage = await open();
   await storage.logStore.load();
@@ -177,7 +181,10 @@ async function pauseOfSnapshot() {
   await storage.close();
 }
 
-/** Opens a long log as a node does whose snapshot stands for it, and as one without; then reads it as for a peer far behind. */
+/**
+ * Measures opening a long log, both when a snapshot covers its entries and when there is no snapshot. It also measures
+ * reading the log, as for a peer that is far behind.
+ */
 async function openLog(entryBytes) {
   const directory = join(root, `data-${directories++}`);
   const options = { directory, clusterId: 'bench', nodeId: 'n1', segmentBytes: 64 * MIB, sync: 'none' };
@@ -214,7 +221,7 @@ async function openLog(entryBytes) {
   await rm(directory, { recursive: true });
 }
 
-/** What a whole node takes, with a log that grows far beyond what it may keep in memory. */
+/** Measures the memory of a whole node whose log grows far beyond the amount that it may cache. */
 async function memoryOfNode() {
   collectGarbage();
   const before = process.memoryUsage().rss;
@@ -252,7 +259,7 @@ async function memoryOfNode() {
   await storage.close();
 }
 
-/** What a store keeps in memory while much more passes through it than it may keep. */
+/** Measures the memory of a store while far more data pass through it than it may keep. */
 async function memory() {
   const storage = await open({ sync: 'none', segmentBytes: 16 * MIB });
   await storage.logStore.load();

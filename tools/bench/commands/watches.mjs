@@ -1,9 +1,11 @@
-// What it costs to tell watchers of changes, on three real server processes: of this project, by its own protocol and by etcd's, and of
-// etcd itself if it is installed.
-//   1. a thousand watchers hear of one change; 2. a hundred hear of ten thousand changes a second.
-// A watcher only counts events, the same way for all; that they are whole and right is checked once before.
-// npx nx run tools:bench watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT] [--profile DIRECTORY]
-//   [--etcd PROGRAM]
+// Measures the cost of notifying watchers of changes, on three real server processes. It measures this project, through
+// its own protocol and through etcd's, and etcd itself if it is installed.
+//   1. A thousand watchers receive one change.
+//   2. A hundred watchers receive ten thousand changes a second.
+// For every system, the watchers only count events. The events are checked for completeness and correctness once
+// beforehand.
+// npx nx run tools:bench watches [--seconds 2] [--rate 10000] [--only seaworthy] [--nodes 3] [--against CHECKOUT]
+//   [--profile DIRECTORY] [--etcd PROGRAM]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -32,7 +34,10 @@ const TICK_MS = 10;
 const PER_SECOND = Number(flags.rate);
 const CHANGES = 500;
 
-/** Puts as often as it was told, for a while. `onTick` hears how many there were. Resolves with how many there were when all are done. */
+/**
+ * Puts at the configured rate for the configured time. `onTick` receives the number of puts so far. Resolves with the
+ * total number once all puts are done.
+ */
 async function putAtRate(client, onTick = () => undefined) {
   const began = performance.now();
   const writes = [];
@@ -94,7 +99,7 @@ async function measureAll({ directory, etcd }) {
   const systems = watchedSystems(etcd).filter(({ name }) => flags.only === '' || flags.only === name);
   const table = {};
   for (const { name, label = name, start, open } of systems) {
-    // What the last one stored is none of its business.
+    // Each system gets a new directory, so that it does not see the data of the previous system.
     const cluster = await start(await mkdtemp(join(directory, 'watches-')), {
       nodeFlags,
       nodes: Number(flags.nodes),

@@ -1,10 +1,11 @@
 import { connect } from 'node:net';
 
 /**
- * gRPC calls over one HTTP/2 connection (RFC 9113), and nothing else: the frames are written and read here, for
- * `node:http2` costs more per call than the servers under test may, and would be what limits them. The headers of a
- * request are literals that no table remembers; those of a response are not read: a unary call that failed has no
- * data (gRPC over HTTP/2, "Trailers-Only").
+ * A minimal client for gRPC calls over one HTTP/2 connection (RFC 9113). It writes and reads the frames itself, because
+ * `node:http2` may cost more per call than the servers under test, and would become the bottleneck.
+ *
+ * Request headers are sent as literals, without the dynamic table. Response headers are not read, because a failed
+ * unary call can be recognized by its lack of data (gRPC over HTTP/2, "Trailers-Only").
  */
 export const FRAME = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, windowUpdate: 8 };
 export const FLAG = { endStream: 1, acknowledgement: 1, endHeaders: 4 };
@@ -12,32 +13,35 @@ const SETTING = { maxConcurrentStreams: 3, initialWindow: 4 };
 const HEADER_BYTES = 9;
 const MESSAGE_PREFIX_BYTES = 5;
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
-/** The least that every peer takes. */
+/** The largest frame size that every peer must accept. */
 const MAX_FRAME_BYTES = 16_384;
 const MAX_WINDOW = 2 ** 31 - 1;
 const DEFAULT_WINDOW = 65_535;
-/** After this many bytes the server is told that they were taken. */
+/** A window update is sent to the server after this many bytes have been received. */
 const CREDIT_BYTES = 1 << 24;
 
 export class GrpcConnection {
   #socket;
   #headers = new Map();
   #authority;
-  /** What waits for the end of the turn, or for a window or a stream that is free. */
+  /**
+   * The calls that wait for the end of the event loop's turn, for space in the flow-control window, or for a free
+   * stream.
+   */
   #waiting = [];
   #flushDue = false;
   #calls = new Map();
   #nextStream = 1;
   #window = DEFAULT_WINDOW;
   #maxStreams = Infinity;
-  /** What a new stream may be sent. */
+  /** The initial send window of a new stream. */
   #streamWindow = DEFAULT_WINDOW;
   #partial = null;
   #uncredited = 0;
   #failure = null;
   #onReady = () => undefined;
 
-  /** Resolves when the server has said how many streams it takes. */
+  /** Resolves when the server has announced how many concurrent streams it accepts. */
   static open(host, port) {
     return new Promise((resolve, reject) => {
       const socket = connect({ host, port, noDelay: true });
@@ -61,7 +65,7 @@ export class GrpcConnection {
     socket.write(openingFrames());
   }
 
-  /** @param done called once, with null and the response's message, or with what went wrong. */
+  /** @param done called once, either with null and the response message, or with an error. */
   call(path, message, done) {
     if (this.#failure !== null) return void process.nextTick(done, this.#failure);
     if (HEADER_BYTES + MESSAGE_PREFIX_BYTES + message.length > DEFAULT_WINDOW)
@@ -71,8 +75,8 @@ export class GrpcConnection {
   }
 
   /**
-   * Begins a call in which both sides go on talking. `onMessage` is called with null and a message, for each that comes, and once with
-   * the error that ended it. Returns what sends one more message.
+   * Begins a bidirectional streaming call. `onMessage` is called with null and the message for each message that
+   * arrives, and finally with the error that ended the call. Returns a function that sends a message.
    */
   stream(path, onMessage) {
     const id = this.#nextStream;
@@ -92,7 +96,7 @@ export class GrpcConnection {
     };
   }
 
-  /** All messages of a turn leave in one frame, if the windows allow it. */
+  /** Sends all messages of this turn of the event loop in one frame, if the flow-control windows allow it. */
   #flushStream(id, stream) {
     const bytes = Buffer.concat(stream.unsent);
     if (this.#failure !== null || bytes.length === 0) return;
@@ -130,7 +134,7 @@ export class GrpcConnection {
     });
   }
 
-  /** All calls that the windows allow leave in one write. */
+  /** Sends, in one write, all waiting calls that the flow-control windows allow. */
   #flush() {
     if (this.#failure !== null) return;
     const pieces = [];
@@ -255,7 +259,7 @@ export class GrpcConnection {
   }
 }
 
-/** What a client says first: that it takes as much as may be said. */
+/** The frames with which a client opens a connection. They announce the largest possible flow-control windows. */
 export function openingFrames() {
   const settings = Buffer.alloc(6);
   settings.writeUInt16BE(SETTING.initialWindow, 0);
@@ -286,7 +290,10 @@ export function frame(type, flags, stream, payload) {
   return Buffer.concat([frameHeader(payload.length, type, flags, stream), payload]);
 }
 
-/** A message behind gRPC's prefix (not compressed, and its length), in as few frames as may hold it. */
+/**
+ * Encodes a message in as few frames as possible, after gRPC's prefix, which holds the flag "not compressed" and the
+ * length.
+ */
 function dataFrames(message, stream) {
   const first = Math.min(message.length, MAX_FRAME_BYTES - MESSAGE_PREFIX_BYTES);
   const flags = (end) => (end === message.length ? FLAG.endStream : 0);
@@ -308,7 +315,10 @@ function dataFrames(message, stream) {
   return pieces;
 }
 
-/** RFC 7541: names by their number in the static table where they have one, values as they are, nothing remembered. */
+/**
+ * Encodes request headers (RFC 7541). A name is given by its index in the static table if it has one. Values are sent
+ * uncompressed, and nothing is added to the dynamic table.
+ */
 export function headerBlock(path, authority) {
   const literal = (text) => Buffer.concat([Buffer.from([text.length]), Buffer.from(text)]);
   return Buffer.concat([

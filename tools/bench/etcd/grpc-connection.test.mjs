@@ -10,7 +10,10 @@ afterEach(async () => {
   for (const close of open.splice(0).reverse()) await close();
 });
 
-/** A server of Node's own HTTP/2, which answers as `answer` does: a message, or null for a failed call. */
+/**
+ * Starts a `node:http2` server that responds with the result of `answer`, which is a message, or null for a failed
+ * call.
+ */
 async function serve(answer, settings = {}) {
   const server = createServer({ settings });
   const seen = [];
@@ -52,7 +55,7 @@ function call(connection, message) {
 }
 
 describe('GrpcConnection', () => {
-  it('sends what a gRPC server expects, and gives back its message', async () => {
+  it('sends a valid gRPC request, and returns the response message', async () => {
     const { connection, seen } = await serve((message) => Buffer.concat([message, message]));
     expect((await call(connection, Buffer.from('ab'))).toString()).toBe('abab');
     const [{ headers, request }] = seen;
@@ -66,7 +69,7 @@ describe('GrpcConnection', () => {
     expect([...request]).toEqual([0, 0, 0, 0, 2, 97, 98]);
   });
 
-  it('waits for room in the windows, and for streams to be free', async () => {
+  it('waits for space in the flow-control windows, and for free streams', async () => {
     const { connection } = await serve((message) => message.subarray(0, 4), { maxConcurrentStreams: 7 });
     const calls = Array.from({ length: 300 }, (_, number) => {
       const message = Buffer.alloc(3000);
@@ -84,18 +87,18 @@ describe('GrpcConnection', () => {
     expect(seen[0].request.length).toBe(5 + length);
   });
 
-  it('takes answers of many frames', async () => {
+  it('accepts a response that spans many frames', async () => {
     const { connection } = await serve(() => Buffer.alloc(200_000, 'x'));
     expect((await call(connection, Buffer.from('?'))).length).toBe(200_000);
   });
 
-  it('tells of a failed call, and goes on', async () => {
+  it('reports a failed call, and keeps working', async () => {
     const { connection } = await serve((message) => (message[0] === 0 ? null : message));
     await expect(call(connection, Buffer.from([0]))).rejects.toThrow('the call failed');
     expect([...(await call(connection, Buffer.from([1])))]).toEqual([1]);
   });
 
-  it('fails what is open, and what comes later, when the connection ends', async () => {
+  it('fails the pending calls and all later calls when the connection ends', async () => {
     const { connection, sessions } = await serve(() => {
       for (const session of sessions) session.destroy();
       return Buffer.from('never');
@@ -104,7 +107,7 @@ describe('GrpcConnection', () => {
     await expect(call(connection, Buffer.from('b'))).rejects.toThrow();
   });
 
-  it('refuses a message that no window has room for', async () => {
+  it('refuses a message that is larger than the initial window of a stream', async () => {
     const { connection } = await serve((message) => message);
     expect(() => connection.call('/a', Buffer.alloc(70_000), () => undefined)).toThrow(RangeError);
   });

@@ -20,10 +20,12 @@ const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 const LEASE_SECONDS = 600;
 const LEASE_ID_FIELD = 2;
 const PAGE_KEYS = 1000;
-/** `succeeded` of the answer to a transaction, `kvs` of the answer to a read. */
+/**
+ * The protobuf field number of `succeeded` in the response to a transaction, and of `kvs` in the response to a read.
+ */
 const OUTCOME_FIELD = 2;
 
-/** etcd as a `LoadTarget` of `@seaworthy/client/bench`. It has no append. */
+/** etcd as a `LoadTarget` of `@seaworthy/client/bench`. It does not support the append operation. */
 export function etcdTarget({ host, port }) {
   return { open: async () => new EtcdConnection(await GrpcConnection.open(host, port)) };
 }
@@ -74,7 +76,7 @@ class EtcdConnection {
     }
   }
 
-  /** Gets a lease, and the stream on which it is renewed. */
+  /** Obtains a lease, and opens the stream on which it is renewed. */
   #begin() {
     let early = 0;
     this.#renew = () => early++;

@@ -1,4 +1,4 @@
-// What a timeline of successes (load/timeline.mjs) says. Times are in milliseconds on its clock.
+// Analyzes a timeline of successful operations (load/timeline.mjs). Times are in milliseconds on the timeline's clock.
 
 const ON_THEIR_WAY_MS = 100;
 
@@ -15,15 +15,18 @@ function length({ from, to }) {
   return to - from;
 }
 
-/** The longest time without a success that overlaps with one of the spans, in milliseconds; 0 if all are too short to be listed. */
+/**
+ * The longest gap between successes that overlaps one of the spans, in milliseconds. It is 0 if all gaps were too short
+ * to be recorded.
+ */
 export function longestStall(timeline, ...spans) {
   const gaps = spans.map(({ from, to }) => longestGapOf(timeline, from, to));
   return Math.max(0, ...gaps.filter((gap) => gap !== null).map(length));
 }
 
 /**
- * How long after `at`, when something was cut off, the first operation succeeded that was not answered before. Answers
- * that were on their way already come a little later than `at`.
+ * The time from a disruption at `at` until operations succeed again. Answers that were already in flight arrive shortly
+ * after `at`, and do not count as a recovery.
  */
 export function silenceAfter(timeline, at) {
   const gap = longestGapOf(timeline, at, at + ON_THEIR_WAY_MS);

@@ -14,31 +14,31 @@ const timeline = {
 };
 
 describe('longestStall', () => {
-  it('is the longest that overlaps with one of the spans', () => {
+  it('is the longest gap that overlaps one of the spans', () => {
     expect(longestStall(timeline, { from: 1000, to: 1100 })).toBe(33);
     expect(longestStall(timeline, { from: 1050, to: 1060 }, { from: 1301, to: 1304 })).toBe(33);
     expect(longestStall(timeline, { from: 1306, to: 1307 })).toBe(695);
   });
 
-  it('is 0 where there is none', () => {
+  it('is 0 if no gap overlaps a span', () => {
     expect(longestStall(timeline, { from: 1060, to: 1200 })).toBe(0);
     expect(longestStall(timeline)).toBe(0);
   });
 });
 
 describe('silenceAfter', () => {
-  it('goes from the moment itself to the end of the stall, though answers still came', () => {
+  it('measures from the given moment to the end of the stall, even if a few answers still arrived', () => {
     expect(silenceAfter(timeline, 1010)).toBe(42);
     expect(silenceAfter(timeline, 1250)).toBe(750);
   });
 
-  it('does not take a later stall for its own', () => {
+  it('ignores a stall that begins much later', () => {
     expect(silenceAfter(timeline, 1100)).toBe(0);
   });
 });
 
 describe('rateIn', () => {
-  it('counts whole bins, those without a success, too', () => {
+  it('counts only whole bins, including bins without a success', () => {
     expect(rateIn(timeline, { from: 1000, to: 1080 })).toBe(375);
     expect(rateIn(timeline, { from: 1020, to: 1050 })).toBe(0);
     expect(rateIn(timeline, { from: 1000, to: 1020 })).toBe(500);

@@ -13,20 +13,20 @@ import { SnapshotWatch } from './snapshot-watch.mjs';
 
 /** The default of the server, in milliseconds. */
 const ELECTION_TIMEOUT_MS = 500;
-/** Puts that are open at a time. */
+/** The number of puts in flight. */
 export const IN_FLIGHT = 256;
 const SETTLE_MS = 3000;
 const BEFORE_MS = 2000;
 const LAG_MS = 5000;
-/** With a million keys of 256 bytes; what has more takes as much longer. */
+/** The time allowed for catching up with a million keys of 256 bytes. A larger store gets proportionally more time. */
 const CATCH_UP_SECONDS = 120;
 const KEY_BYTES = 64;
 const USUAL_BYTES = 1_000_000 * (KEY_BYTES + 256);
 const POLL_MS = 100;
 
 /**
- * What happens to a cluster that holds many keys, while puts go on: memory, snapshots, a node that starts
- * again, one that lags behind, leaders that are killed, and a node that is added.
+ * Measures a cluster that holds many keys, under a continuous load of puts. It covers memory use, snapshots, a node
+ * that restarts, a node that lags behind, leaders that are killed, and a node that is added.
  */
 export async function measureLargeStore(directory, { keys, valueBytes, kills, snapshotSeconds }) {
   const times = Math.max(1, (keys * (KEY_BYTES + valueBytes)) / USUAL_BYTES);
@@ -70,7 +70,7 @@ class Story {
     this.#plan = { keys, keyBytes: KEY_BYTES, valueBytes, inFlight: IN_FLIGHT, warmupSeconds: 0, rounds: 1 };
   }
 
-  /** The memory of the node that has most, beyond an empty server's. */
+  /** Fills the store, and measures how much more memory than an empty server the largest node uses. */
   async fill() {
     const { processes } = this.#cluster;
     const resident = () => processes.map(({ pid }) => residentBytes(pid));
@@ -136,7 +136,7 @@ class Story {
     });
   }
 
-  /** From the kill to the first success. */
+  /** Measures the time from killing the leader to the first successful put. */
   async killLeaders(times) {
     const killed = [];
     const { timeline } = await this.#underLoad(async () => {
@@ -159,7 +159,7 @@ class Story {
     };
   }
 
-  /** From the start of an empty node to its vote. */
+  /** Measures the time from the start of an empty node until it is a voter. */
   async addNode() {
     let added;
     let votes;
@@ -178,7 +178,9 @@ class Story {
     };
   }
 
-  /** Does something to a follower while puts go on, and waits until it has all that the leader had. */
+  /**
+   * Applies `act` to a follower while the puts continue, and waits until the follower has caught up with the leader.
+   */
   async #disturb(follower, act) {
     let hit;
     let back;
@@ -203,7 +205,7 @@ class Story {
   async #underLoad(act) {
     const from = now();
     const running = this.#loader.begin({ ...this.#plan, seconds: 3600 });
-    // If `act` fails, its error is the one to tell.
+    // If `act` fails, its error is reported instead of the load's error.
     running.catch(() => undefined);
     try {
       await act();

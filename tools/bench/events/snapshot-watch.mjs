@@ -5,7 +5,10 @@ import { now } from '../load/timeline.mjs';
 const POLL_MS = 10;
 const TEMPORARY = '.tmp';
 
-/** Sees from outside when a node writes a snapshot: while it does, the directory holds a temporary file. */
+/**
+ * Detects from outside the process when a node is writing a snapshot, by watching for a temporary file in its
+ * directory.
+ */
 export class SnapshotWatch {
   /** When snapshots were written, in ms on the clock of `now`: `{ from, to }`. */
   spans = [];

@@ -1,4 +1,5 @@
-// Appends what the leader sends to a file, syncs, and says so. Arguments: a directory. Tells its port to its parent.
+// A follower of the floor (the baseline without Raft). It appends the leader's data to a file, syncs, and acknowledges
+// them. Its argument is a directory, and it reports its port to its parent.
 import { join } from 'node:path';
 
 import { Journal } from './journal.mjs';

@@ -2,10 +2,13 @@ import fs from 'node:fs';
 
 import { MIB } from '@seaworthy/test-support';
 
-/** Written over and over: a log of this size is never full while it is never read. */
+/** The size of the file. It is overwritten cyclically, which is possible because it is never read. */
 const FILE_BYTES = 64 * MIB;
 
-/** A preallocated file with one write in flight, which syncs itself; what comes meanwhile gathers for the next. */
+/**
+ * A preallocated file with one synchronous write in flight at a time. Data that arrive meanwhile are collected for the
+ * next write.
+ */
 export class Journal {
   #fd;
   #at = 0;
@@ -15,7 +18,7 @@ export class Journal {
   #busy = false;
   #onDurable;
 
-  /** @param onDurable called with the last sequence number of what became durable. */
+  /** @param onDurable called with the highest sequence number that has become durable. */
   constructor(path, onDurable) {
     const blank = fs.openSync(path, 'wx+');
     const zeros = Buffer.alloc(MIB);

@@ -1,5 +1,6 @@
-// Takes requests, appends them to a file and has the followers do so, and answers what a majority has synced. Arguments:
-// a directory, and the ports of the followers. Tells its port to its parent.
+// The leader of the floor (the baseline without Raft). It appends requests to a file, sends them to the followers, and
+// answers each request once a majority has synced it. Its arguments are a directory and the ports of the followers. It
+// reports its port to its parent.
 import { join } from 'node:path';
 
 import { Journal } from './journal.mjs';
@@ -7,12 +8,15 @@ import { appendFrame, dial, idsOf, repliesFrame, serve } from './wire.mjs';
 
 const [, , directory, ...ports] = process.argv;
 const followers = [];
-/** Up to where each server's file is durable; the leader's own comes first. */
+/** The highest durable sequence number of each server. The leader comes first. */
 const durable = new Array(1 + ports.length).fill(0);
 const quorum = durable.length >> 1;
 let frames = [];
 let arrived = [];
-/** Requests in order: the socket, the ids, and the sequence number of the turn that they came in. */
+/**
+ * The unanswered requests in order, each with its socket, its ids, and the sequence number of the event loop turn in
+ * which it arrived.
+ */
 let unanswered = [];
 let sequence = 0;
 
@@ -32,7 +36,7 @@ const port = await serve((socket) => {
 });
 process.send({ port });
 
-/** Sends and stores what one turn of the event loop brought. */
+/** Sends and stores the requests that arrived in one turn of the event loop. */
 function replicate() {
   sequence++;
   for (const [position, frame] of frames.entries())

@@ -1,6 +1,6 @@
 import { dial, idsOf, RequestsFrame } from './wire.mjs';
 
-/** The floor as a `LoadTarget` of `@seaworthy/client/bench`. It knows writes only. */
+/** The floor (the baseline without Raft) as a `LoadTarget` of `@seaworthy/client/bench`. It supports only writes. */
 export function floorTarget({ port }) {
   return { open: async () => new FloorConnection(await dial(port)) };
 }

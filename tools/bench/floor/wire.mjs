@@ -1,21 +1,23 @@
 import { WebSocket, WebSocketServer } from 'ws';
 
 /**
- * As in the native protocol, and to its lengths: a frame of requests or replies is a byte and items, each an id (4
- * bytes), a length (4) and as many bytes. Among the servers: a sequence number (4) and the requests of a turn of the
- * event loop; back comes the sequence number.
+ * The frames have the same layout and lengths as in the native protocol. A frame of requests or replies consists of one
+ * byte followed by items. Each item has an id (4 bytes), a length (4 bytes) and that many bytes of data.
+ *
+ * Between the servers, a frame holds a sequence number (4 bytes) and the requests of one turn of the event loop. The
+ * reply is the sequence number.
  */
 const ITEM_HEADER_BYTES = 8;
 const COMMAND_HEADER_BYTES = 32;
 const ANSWER_BYTES = 40;
 const REPLIES = 0x82;
 const REQUESTS = 0x01;
-/** Of a frame to begin with; room for one turn's requests. */
+/** The initial size of a frame's buffer, which is meant to hold the requests of one turn of the event loop. */
 const FRAME_BYTES = 65_536;
 
 const OPTIONS = { perMessageDeflate: false, maxPayload: 1 << 28 };
 
-/** Resolves to the port on loopback. */
+/** Starts a WebSocket server on loopback, and resolves to its port. */
 export function serve(onSocket) {
   return new Promise((resolve, reject) => {
     const server = new WebSocketServer({ host: '127.0.0.1', port: 0, ...OPTIONS });
@@ -25,7 +27,7 @@ export function serve(onSocket) {
   });
 }
 
-/** Opens a WebSocket that does not mask: the floor pays for nothing that can be saved. */
+/** Opens a WebSocket without masking, because the baseline should include no avoidable cost. */
 export function dial(port) {
   return new Promise((resolve, reject) => {
     const generateMask = (mask) => mask.fill(0);
@@ -41,7 +43,7 @@ export function sequenceFrame(sequence) {
   return frame;
 }
 
-/** The requests of several frames, behind a sequence number. */
+/** Builds a frame that holds a sequence number, followed by the requests of several frames. */
 export function appendFrame(sequence, frames) {
   let length = 4;
   for (const frame of frames) length += frame.length - 1;
@@ -63,7 +65,7 @@ export function idsOf(frame) {
   return ids;
 }
 
-/** As many answers as ids, each of the length of an answer to a write. */
+/** Builds a frame with one answer per id. Each answer is as long as the real answer to a write. */
 export function repliesFrame(ids) {
   const frame = Buffer.alloc(1 + ids.length * (ITEM_HEADER_BYTES + ANSWER_BYTES));
   frame[0] = REPLIES;
@@ -76,7 +78,7 @@ export function repliesFrame(ids) {
   return frame;
 }
 
-/** Gathers writes, as long as the native protocol's, into a frame. */
+/** Collects write requests into a frame. Each request is as long as in the native protocol. */
 export class RequestsFrame {
   #bytes = Buffer.allocUnsafe(FRAME_BYTES);
   #length = 1;

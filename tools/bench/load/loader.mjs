@@ -7,10 +7,10 @@ import { forkProgram, stop } from '@seaworthy/test-support/servers';
 import { cpuSeconds, machineSeconds, residentBytes } from '../usage.mjs';
 
 const PROGRAM = fileURLToPath(new URL('program.mjs', import.meta.url));
-/** The longest load fills a store with ten million keys. */
+/** The time limit of a load. It must suffice for the longest load, which fills a store with ten million keys. */
 const LOAD_MS = 3_600_000;
 
-/** The load program of one cluster, from its parent's side. */
+/** The parent process's handle on the load program of one cluster. */
 export class Loader {
   #cluster;
   #child;
@@ -31,9 +31,9 @@ export class Loader {
   }
 
   /**
-   * Puts the cluster under a load and measures what it costs: `result` as `runLoad` gives it, CPU seconds of each
-   * server, the memory each has at the end, and what share of all cores was busy with something else. A cluster that
-   * counts its `diskWrites` reports those, too.
+   * Puts the cluster under load, and measures the cost. Returns the `result` of `runLoad`, the CPU seconds and final
+   * memory of each server, and the share of all cores that other processes used. If the cluster counts its
+   * `diskWrites`, they are reported too.
    */
   async run(plan) {
     const { processes } = this.#cluster;
@@ -54,7 +54,7 @@ export class Loader {
     };
   }
 
-  /** As {@link run}, without the account of the servers: they may come and go meanwhile. */
+  /** Like {@link run}, but does not measure the servers, which may be stopped and started meanwhile. */
   begin(plan) {
     return this.#ask({ plan, timeline: true });
   }
@@ -64,7 +64,7 @@ export class Loader {
     return this.#ask({ plan, timed: true });
   }
 
-  /** Ends the load that is going on; its result comes all the same. */
+  /** Ends the running load early. Its result is still delivered. */
   finish() {
     this.#child.send('stop');
   }
@@ -97,7 +97,7 @@ export class Loader {
   }
 }
 
-/** Of one measurement of a {@link Loader}: CPU time of all servers per operation, in microseconds. */
+/** The CPU time of all servers per operation in one measurement of a {@link Loader}, in microseconds. */
 export function serverMicros({ result, serverCpuSeconds }) {
   return (sum(serverCpuSeconds) / result.operations) * 1e6;
 }

@@ -1,8 +1,9 @@
 const NOTHING = new Uint8Array(0);
 
 /**
- * A bucket of NATS JetStream as a `LoadTarget` of `@seaworthy/client/bench`, for puts and gets. It publishes the
- * messages that the library's `put` and `get` would, because those need more CPU time for a get than the servers.
+ * A bucket of NATS JetStream as a `LoadTarget` of `@seaworthy/client/bench`, for puts and gets. It directly publishes
+ * the messages that the library's `put` and `get` would send, because for a get the library would use more CPU time
+ * than the servers.
  */
 export function natsTarget({ server, bucket }) {
   return {
@@ -17,7 +18,7 @@ class NatsConnection {
   #connection;
   #inbox;
   #bucket;
-  /** By the subject of the reply. */
+  /** The pending callbacks, keyed by the subject of the reply. */
   #callbacks = new Map();
   #requests = 0;
 
@@ -42,7 +43,7 @@ class NatsConnection {
         return this.#request(subject, value, (reply) => done(putError(Buffer.from(reply).toString())));
       case 'get':
       case 'get-serializable':
-        // A failure is a status in the headers, without data.
+        // A failed get is answered with a status in the headers, and no data.
         return this.#request(`$JS.API.DIRECT.GET.KV_${this.#bucket}.${subject}`, NOTHING, (reply) =>
           done(reply.length > 0 ? null : new Error('the get failed')),
         );

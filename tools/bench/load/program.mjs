@@ -1,4 +1,5 @@
-// The load, in a process of its own. Its argument describes the target; its parent sends it plans and gets results.
+// The load generator, which runs in its own process. Its argument describes the target. Its parent sends it plans, and
+// receives the results.
 import { runLoad } from '@seaworthy/client/bench';
 
 import { Stopwatch } from './stopwatch.mjs';

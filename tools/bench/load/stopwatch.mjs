@@ -1,10 +1,10 @@
 /**
- * A target that times operations from their real start. At a low rate, a timer that fires late would add as much to the
- * scheduled latency as a fast system needs, and make all systems look alike.
+ * A target that times operations from their actual start, not their scheduled start. At a low rate, a late timer would
+ * add as much latency as a fast system needs for the whole operation, and all systems would look alike.
  */
 export class Stopwatch {
   #target;
-  /** Milliseconds of the operations that succeeded, by their kind. */
+  /** The durations of the successful operations in milliseconds, by kind of operation. */
   times = {};
 
   constructor(target) {

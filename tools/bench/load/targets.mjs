@@ -9,7 +9,7 @@ import { zooKeeperTarget } from './zookeeper-target.mjs';
 /** Long enough for the longest stall that a shape provokes, so that it is measured instead of counted as an error. */
 const TIMEOUT_MS = 30_000;
 
-/** What to put under load, from its description. */
+/** Creates the target of the load from its description. */
 export async function makeTarget({ system, checkout, ...where }) {
   switch (system) {
     case 'floor':
@@ -32,7 +32,7 @@ function clientOf(checkout) {
   return import(pathToFileURL(join(checkout, 'packages/client/dist/bench/index.js')).href);
 }
 
-/** A target whose connections are opened once and used again by one load after the other. */
+/** A target whose connections are opened once, and reused by successive loads. */
 export class KeptOpen {
   #target;
   #idle = [];

@@ -7,7 +7,7 @@ const BIN_MS = 10;
 /** Shorter pauses between two successes are not listed. */
 const GAP_MS = 5;
 
-/** A target that keeps account of when operations succeeded. */
+/** A target that records when operations succeeded. */
 export class Timeline {
   #target;
   #startedAt = now();

@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { connect } from 'node:net';
 
-// The records are those of ZooKeeper's zookeeper.jute. They are written here because the client for Node.js that needs
-// no compiler has no `sync`, and makes a system call for each request.
+// The records follow ZooKeeper's zookeeper.jute. They are encoded here by hand, because the pure JavaScript client for
+// Node.js has no `sync`, and makes a system call for each request.
 const OP = { create: 1, getData: 4, setData: 5, sync: 9, ping: 11 };
 const PING_XID = -2;
 const SESSION_MS = 40_000;
@@ -13,7 +13,7 @@ const OPEN_AND_PERSISTENT = Buffer.concat([
   ...[int(1), int(ALL_PERMISSIONS), sized(Buffer.from('world')), sized(Buffer.from('anyone'))],
   int(0),
 ]);
-/** In a reply, behind its length, xid and zxid. */
+/** The offset of the error code in a reply, after the length, the xid and the zxid. */
 const ERROR_AT = 16;
 
 /** ZooKeeper as a `LoadTarget` of `@seaworthy/client/bench`, for puts and gets on one connection. */
@@ -76,7 +76,7 @@ class ZooKeeperConnection {
     this.#send(this.#nextXid++, op, fields);
   }
 
-  /** All requests of a tick leave in one write. */
+  /** Sends all requests of one tick in a single write. */
   #send(xid, op, fields) {
     if (this.#unsent.length === 0)
       process.nextTick(() => this.#socket.write(Buffer.concat(this.#unsent.splice(0))));

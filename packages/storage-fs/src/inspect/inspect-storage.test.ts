@@ -74,7 +74,7 @@ describe('inspectStorage', () => {
     expect(describeInspection(inspection)).toContain('cannot be verified');
   });
 
-  it('reports how far a damaged log is intact, which is where a start with repair continues', async () => {
+  it('reports the last intact entry of a damaged log, from which a start with repair continues', async () => {
     const fileSystem = await smallDirectory('stopped');
     fileSystem.flipBit(SECOND, 1900, 1);
     const { remains, log } = await inspectStorage(DIRECTORY, fileSystem);
@@ -123,7 +123,7 @@ describe('inspectStorage', () => {
     await logStore.append(write({ ...entry(2, 1, of('n1', 'n2')), kind: 'configuration' }));
     await logStore.append(write({ ...entry(3, 1, of('n3')), kind: 'configuration' }));
     expect(await members()).toEqual(['n3']);
-    // Another leader takes the last one back.
+    // Another leader overwrites the last configuration entry.
     await logStore.append({ hardState: hardState(2), entries: [entry(3, 2)] });
     expect(await members()).toEqual(['n1', 'n2']);
     await logStore.compact(position(1, 1));
@@ -133,7 +133,7 @@ describe('inspectStorage', () => {
     );
   });
 
-  it('shows the note on one line that is safe to print, and says when it is damaged', async () => {
+  it('shows the note on one line that is safe to print, and reports a damaged note', async () => {
     const fileSystem = await smallDirectory('stopped');
     expect((await inspectStorage(DIRECTORY, fileSystem)).note).toBe(null);
     const noted = async (note: string | Uint8Array): Promise<string> => {

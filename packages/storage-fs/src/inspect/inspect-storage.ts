@@ -146,7 +146,7 @@ class Inspector {
     return index <= newest;
   }
 
-  /** The part of a damaged log with which a start with `repair` would continue. */
+  /** Returns the intact part of a damaged log, which a start with `repair` would keep. */
   async #salvage(
     identity: StorageIdentity | null,
     snapshots: readonly SnapshotInspection[],

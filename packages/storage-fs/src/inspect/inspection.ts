@@ -7,22 +7,27 @@ import type { StorageIdentity } from '../identity.ts';
 export interface Problem {
   readonly code: StorageErrorCode;
   readonly path: string;
-  /** A sentence for people. */
+  /** A human-readable description. */
   readonly message: string;
 }
 
-/** One segment of the log, by itself. */
+/** One segment of the log, inspected independently of the other segments. */
 export interface SegmentInspection {
   readonly path: string;
   readonly sequence: number;
   /** The size of the file, and how much of it the header and the valid records use, in bytes. */
   readonly bytes: number;
   readonly used: number;
-  /** Records that verify. */
+  /** The number of records that pass verification. */
   readonly records: number;
-  /** First and last entry written to it, overwritten ones too; null where it holds none. */
+  /**
+   * The first and the last entry written to the segment, including overwritten entries. Null if it holds no entries.
+   */
   readonly entries: { readonly first: LogPosition; readonly last: LogPosition } | null;
-  /** Set if the log continued in this segment after damage: the segment and the byte from which it continued. */
+  /**
+   * Set if this segment continues the log after damage. It gives the earlier segment, and the byte in that segment,
+   * from which the log continues.
+   */
   readonly resumes: { readonly sequence: number; readonly at: number } | null;
 }
 
@@ -34,7 +39,7 @@ export interface SnapshotInspection {
   readonly id: string;
   readonly voters: readonly string[];
   readonly configuration: Configuration;
-  /** Chunks and bytes of data, all verified. */
+  /** The number of chunks and of data bytes, all of which were verified. */
   readonly chunks: number;
   readonly bytes: number;
 }
@@ -43,7 +48,7 @@ export interface SnapshotInspection {
 export interface Inspection {
   readonly path: string;
   readonly identity: StorageIdentity | null;
-  /** The watermark, which records outside the log how far the log reaches; null if neither of its slots is valid. */
+  /** The watermark, a record outside the log of how far the log reaches. Null if neither of its two slots is valid. */
   readonly watermark: {
     readonly sequence: number;
     readonly durable: number;
@@ -51,7 +56,7 @@ export interface Inspection {
   } | null;
   /** The readable segments, oldest first. */
   readonly segments: readonly SegmentInspection[];
-  /** The log as a node would find it; null where it cannot be verified. */
+  /** The log as a starting node would load it. Null if the log cannot be verified. */
   readonly log: {
     readonly hardState: HardState;
     readonly base: LogPosition;

@@ -14,10 +14,10 @@ import { readSegment } from '../wal/segment-reader.ts';
 
 const SAMPLED_COMMANDS = 8;
 
-/** Enough of a data directory to tell which program has written it. What cannot be read is left out. */
+/** A sample of a data directory that is large enough to tell which program wrote it. Unreadable parts are left out. */
 export interface StorageSample {
   readonly identity: StorageIdentity;
-  /** Null where there is none. */
+  /** Null if the directory has no note. */
   readonly note: Uint8Array | 'unreadable' | null;
   /** The first chunk of the newest snapshot. */
   snapshotStart(): Promise<Uint8Array | null>;
@@ -25,7 +25,10 @@ export interface StorageSample {
   firstCommands(): Promise<readonly Uint8Array[]>;
 }
 
-/** Reads little of a data directory, and changes nothing, not even its lock. Null where it has no readable identity. */
+/**
+ * Reads a small sample of a data directory. It changes nothing, and does not take the lock. Returns null if the
+ * directory has no readable identity.
+ */
 export async function sampleStorage(
   directory: string,
   fileSystem: FileSystem,

@@ -69,7 +69,7 @@ describe('snapshots on the files of this machine', () => {
   });
 });
 
-/** A store that is right but for what a mutant overrides. */
+/** A correct store. Each mutant overrides part of it to introduce a bug. */
 class Wrapped implements SnapshotStore {
   protected readonly inner: SnapshotStore;
 
@@ -146,7 +146,7 @@ class VerifiesWholeReadsOnly extends Wrapped {
   }
 }
 
-describe('a snapshot store that', () => {
+describe('a faulty snapshot store', () => {
   const mutants = [
     [AcknowledgesAWriteThatFailed, 'leaves nothing of a write when the disk fails'],
     [AcknowledgesAReceptionThatFailed, 'never believes in what the disk failed to store of a reception'],
@@ -159,7 +159,7 @@ describe('a snapshot store that', () => {
     [VerifiesWholeReadsOnly, 'notices damage behind the byte that it reads from'],
   ] as const;
   const named = mutants.map(([mutant, name]) => [mutant.name, mutant, name] as const);
-  it.each(named)('%s is caught by its case', async (_, mutant, name) => {
+  it.each(named)('%s is caught by the conformance case for its bug', async (_, mutant, name) => {
     class MutantHarness extends FaultHarness {
       override async open(): Promise<SnapshotStore> {
         return new mutant(await super.open());

@@ -31,7 +31,7 @@ async function withSnapshot(bytes: Uint8Array = Buffer.from('some state')): Prom
 }
 
 describe('FileSnapshotStore', () => {
-  it('abandons a write whose source is stuck before the storage gives up its lock', async () => {
+  it('aborts a write whose source is stuck, before the storage releases its lock', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore, close } = await load(fileSystem);
     const left = (): string[] => fileSystem.files().filter((path) => path.startsWith(SNAPSHOTS));
@@ -89,7 +89,7 @@ describe('FileSnapshotStore', () => {
     expect(reads).toBeLessThan(9);
   });
 
-  it('verifies the newest snapshot once during a start, and again when it is asked later', async () => {
+  it('verifies the newest snapshot only once during a start, and again on a later call of latest()', async () => {
     const fileSystem = await withSnapshot();
     const { snapshotStore, logStore } = await openOn(fileSystem, { repair: true });
     const open = vi.spyOn(fileSystem, 'open');
@@ -113,7 +113,7 @@ describe('FileSnapshotStore', () => {
     expect([0, 1000, 2000, 3000, 4000].map((at) => stored[at])).toEqual([0, 1, 2, 3, 4]);
   });
 
-  it('finds the newest, by index and then by term, and keeps as many as it is told', async () => {
+  it('finds the newest snapshot by index and then by term, and keeps the requested number when it prunes', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     for (const each of [meta(10, 2), meta(300, 3), meta(9, 9), meta(300, 4)])
@@ -173,7 +173,7 @@ describe('FileSnapshotStore', () => {
       (bytes: Uint8Array) => bytes.map((byte, at) => (at === bytes.byteLength - 25 ? 0 : byte)),
     ],
     ['garbage', (bytes: Uint8Array) => bytes.fill(0xab)],
-  ])('refuses a snapshot that is %s, names the file, and does not fall back', async (_, damage) => {
+  ])('refuses a snapshot that is %s, names the file, and does not fall back to an older snapshot', async (_, damage) => {
     const fileSystem = await withSnapshot();
     const older = await load(fileSystem);
     await older.snapshotStore.write(meta(3), chunksOf(Buffer.from('older')));
@@ -188,7 +188,7 @@ describe('FileSnapshotStore', () => {
     expect(fileSystem.files()).toContain(fileOf(7));
   });
 
-  it('refuses a snapshot under another name, of another cluster and of a newer format', async () => {
+  it('refuses a snapshot that was renamed, belongs to another cluster, or has a newer format', async () => {
     const renamed = await withSnapshot();
     renamed.put(fileOf(8), renamed.contents(fileOf(7)));
     expect(await failureOf((await load(renamed)).snapshotStore.latest())).toMatchObject({
@@ -214,13 +214,13 @@ describe('FileSnapshotStore', () => {
     ['voters', { ...meta(1), configuration: {} }],
     ['distinct voters', { ...meta(1), configuration: configuration(['a', 'a'].map(nodeId)) }],
     ['node ids', { ...meta(1), configuration: configuration(['no id' as NodeId]) }],
-  ])('writes no snapshot without %s', async (_, wrong) => {
+  ])('refuses to write a snapshot without %s', async (_, wrong) => {
     const { snapshotStore } = await load(new SimulatedFileSystem());
     const failure = await failureOf(snapshotStore.write(wrong as unknown as SnapshotMeta, chunksOf()));
     expect(failure.code).toBe('invalid_argument');
   });
 
-  it('removes what an earlier process left unfinished', async () => {
+  it('removes the temporary files that an earlier process left behind', async () => {
     const fileSystem = await withSnapshot();
     fileSystem.put(`${SNAPSHOTS}/writing-0.tmp`, Uint8Array.of(1, 2, 3));
     fileSystem.put(`${SNAPSHOTS}/notes.txt`, Uint8Array.of(1, 2, 3));
@@ -300,7 +300,7 @@ describe('receiving a snapshot', () => {
   });
 
   it.each([0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, 2 * CHUNK_BYTES + 7, 3 * CHUNK_BYTES + 100])(
-    'can be read from byte %i on',
+    'stores a snapshot that can be read from byte %i onwards',
     async (offset) => {
       const { snapshotStore } = await load(await withSnapshot(bytes));
       expect((await joined(snapshotStore.read(meta(7), offset))).equals(bytes.subarray(offset))).toBe(true);

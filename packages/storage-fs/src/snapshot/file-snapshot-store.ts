@@ -18,7 +18,10 @@ export interface SnapshotContext {
   readonly clusterId: string;
   readonly onWarning: WarningListener;
   readonly measureSync: MeasureSync;
-  /** Whether {@link FileSnapshotStore.latest} sets a damaged snapshot aside and looks for the one before, or fails. */
+  /**
+   * Whether {@link FileSnapshotStore.latest} sets a damaged snapshot aside and tries the previous snapshot. If false,
+   * it fails instead.
+   */
   readonly repair: boolean;
 }
 
@@ -31,7 +34,10 @@ export class FileSnapshotStore implements SnapshotStore {
   readonly #partial: PartialSnapshot;
   readonly #writes = new Map<AbortController, Promise<void>>();
   #written = 0;
-  /** The snapshot that was verified last. A start asks for it before, while and after it loads the log. */
+  /**
+   * The most recently verified snapshot. It is cached because a starting node asks for the newest snapshot before,
+   * during and after loading the log.
+   */
   #verified: SnapshotMeta | null = null;
   /** Whether the next {@link latest} may rely on {@link #verified}. */
   #isVerifiedFresh = false;
@@ -68,8 +74,8 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * The index of the newest snapshot, 0 without any, for loading the log. It shares one verification with the {@link latest}
-   * before it and the one after it.
+   * The index of the newest snapshot, or 0 if there is none. It is needed for loading the log. This call and the calls
+   * of {@link latest} directly before and after it verify the snapshot only once between them.
    */
   async newestIndex(): Promise<number> {
     const meta = await this.#newest(this.#verified);
@@ -77,7 +83,7 @@ export class FileSnapshotStore implements SnapshotStore {
     return meta?.index ?? 0;
   }
 
-  /** The newest snapshot, which is verified unless it is `known`. */
+  /** Returns the newest snapshot. It is verified first, unless it is the snapshot `known`. */
   async #newest(known: SnapshotMeta | null): Promise<SnapshotMeta | null> {
     this.#verified = null;
     for (;;) {
@@ -144,7 +150,7 @@ export class FileSnapshotStore implements SnapshotStore {
     return written.finally(() => this.#writes.delete(controller));
   }
 
-  /** Ends the writes that are under way, since the next owner of the directory uses the same temporary names. */
+  /** Aborts the writes in progress, because the next owner of the directory will use the same temporary file names. */
   async abortWrites(): Promise<void> {
     const { directory: path } = this.#context;
     for (const controller of this.#writes.keys())

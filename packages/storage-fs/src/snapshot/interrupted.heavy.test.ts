@@ -17,7 +17,10 @@ async function* cut(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, undefin
   throw new Error('the connection broke');
 }
 
-/** Another snapshot is begun, given up for this one, which is interrupted, and then received to its end. */
+/**
+ * Begins to receive another snapshot, and abandons it for the snapshot under test. That transfer is interrupted once,
+ * and then resumed and completed.
+ */
 async function receive(store: SnapshotStore): Promise<void> {
   await expectCut(store.receive(OTHER, 0, cut(OTHER_BYTES)));
   await expectCut(store.receive(META, 0, cut(BYTES.subarray(0, 2 * CHUNK_BYTES + 9))));
@@ -40,7 +43,7 @@ async function expectWhole(store: SnapshotStore, bytes = BYTES): Promise<void> {
   expect((await joined(store.read(META))).equals(bytes)).toBe(true);
 }
 
-/** What stands there is the whole snapshot, or a beginning that can be gone on with. */
+/** Expects the disk to hold either the whole snapshot, or a prefix from which the transfer can be resumed. */
 async function expectSound(fileSystem: SimulatedFileSystem, acknowledged: boolean): Promise<number> {
   const { snapshotStore, close } = await load(fileSystem);
   const latest = await snapshotStore.latest();
@@ -53,7 +56,7 @@ async function expectSound(fileSystem: SimulatedFileSystem, acknowledged: boolea
 }
 
 describe('an incoming snapshot', () => {
-  it('can be resumed after a power failure during any of its calls', async () => {
+  it('can be resumed after a power failure during any file system call', async () => {
     const found = new Set<number>();
     for (const chance of [0, 0.5, 0.9, 1]) {
       let acknowledged = false;
@@ -72,7 +75,7 @@ describe('an incoming snapshot', () => {
       }
       expect(acknowledged).toBe(true);
     }
-    // It was found at its beginning, in its middle and at its end.
+    // The power failures have hit the transfer at its beginning, in its middle and at its end.
     expect([...found].sort((a, b) => a - b)).toEqual([
       0,
       CHUNK_BYTES,
@@ -82,7 +85,7 @@ describe('an incoming snapshot', () => {
     ]);
   });
 
-  it('can be resumed after the process ended during any of its calls, whatever the disk loses later', async () => {
+  it('can be resumed after the process died during any file system call, whatever the disk loses later', async () => {
     let acknowledged = false;
     for (let call = 1; !acknowledged; call++) {
       const fileSystem = new SimulatedFileSystem();
@@ -101,7 +104,7 @@ describe('an incoming snapshot', () => {
     }
   });
 
-  it('is durable once it is acknowledged, even if any of its calls failed earlier and was repeated', async () => {
+  it('is durable once it is acknowledged, even if a file system call failed earlier and the transfer was retried', async () => {
     const undisturbed = new SimulatedFileSystem();
     const { snapshotStore: store } = await load(undisturbed);
     const before = undisturbed.calls;
@@ -117,7 +120,8 @@ describe('an incoming snapshot', () => {
         () => false,
         () => true,
       );
-      // Without a restart: the kernel shows what a failed sync lost, and calls it clean.
+      // Retry without a restart. The kernel still shows the pages that a failed sync has lost, and considers them
+      // clean.
       if (failed) await goOn(snapshotStore);
       await expectWhole(snapshotStore);
       await close();
@@ -125,7 +129,7 @@ describe('an incoming snapshot', () => {
       await expectSound(fileSystem, true);
       failures += failed ? 1 : 0;
     }
-    // What fails to be read of a beginning is received once more, and no error is reported.
+    // Not every fault is reported: if the received prefix cannot be read, it is simply received again.
     expect(failures).toBeGreaterThan(calls / 2);
   });
 
@@ -164,7 +168,7 @@ describe('an incoming snapshot', () => {
     await expectWhole(snapshotStore, long);
   });
 
-  it('yields to a later transfer even if its source is stuck, and never touches its file again', async () => {
+  it('is superseded by a later transfer even if its own source is stuck, and never writes to the file again', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     let goOnWith: (chunk: Uint8Array) => void = () => undefined;

@@ -23,7 +23,7 @@ interface PartialContext {
 export class PartialSnapshot {
   readonly #context: PartialContext;
   readonly #path: string;
-  /** Identifies the newest transfer. An older transfer, whose source may be stuck for ever, yields to it. */
+  /** Identifies the newest transfer. It supersedes any older transfer, whose source may be stuck forever. */
   #newest: symbol | null = null;
   #turn: Promise<unknown> = Promise.resolve();
 
@@ -101,8 +101,8 @@ export class PartialSnapshot {
   }
 
   /**
-   * Rewrites the kept chunks in place. If a sync failed, in this process or an earlier one, the kernel may show pages
-   * that never reached the disk, and consider them clean.
+   * Rewrites in place the chunks that are kept from an earlier transfer. This is needed because after a failed sync, in
+   * this process or an earlier one, the kernel may show pages that never reached the disk, and consider them clean.
    */
   async #begin(writer: SnapshotWriter, file: FileHandle, meta: SnapshotMeta, offset: number): Promise<void> {
     await writer.begin(this.#context.clusterId, meta);

@@ -8,11 +8,11 @@ import { readUint53, writeUint53 } from '../wal/numbers.ts';
 const MAGIC = Buffer.from('SEAWSNP\n', 'latin1');
 const FORMAT = 2;
 
-/** Magic, format and the length of what follows. */
+/** The size of the preamble: the magic bytes, the format number and the length of the metadata that follow. */
 export const PREAMBLE_BYTES = 16;
 /** The length and the checksum that precede each chunk's data. */
 export const CHUNK_HEADER_BYTES = 8;
-/** A chunk's data is never longer. */
+/** The maximum size of a chunk's data. */
 export const CHUNK_BYTES: number = 256 * 1024;
 /** The footer after the last chunk: a length of zero, the number of chunks, the number of bytes and a checksum. */
 export const FOOTER_BYTES = 20;
@@ -20,7 +20,7 @@ const MAX_META_BYTES = 1 << 20;
 
 const NAME = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/;
 
-/** The file of a snapshot; names sort as their snapshots do. */
+/** The file name of a snapshot. The names sort in the same order as the snapshots. */
 export function snapshotName(meta: { readonly index: number; readonly term: number }): string {
   return `${hex(meta.index)}-${hex(meta.term)}.snap`;
 }
@@ -33,7 +33,10 @@ function hex(value: number): string {
   return value.toString(16).padStart(16, '0');
 }
 
-/** The header and its checksum; every further checksum continues the one before. */
+/**
+ * Encodes the header and returns it with its checksum. Each later checksum in the file is seeded with the previous
+ * checksum.
+ */
 export function encodeSnapshotHeader(
   clusterId: string,
   meta: SnapshotMeta,
@@ -54,7 +57,7 @@ export function encodeSnapshotHeader(
   return { bytes, checksum };
 }
 
-/** The length, in bytes, of the whole header, told by its first {@link PREAMBLE_BYTES}. */
+/** The length of the whole header in bytes, as given by its first {@link PREAMBLE_BYTES}. */
 export function snapshotHeaderBytes(preamble: Buffer, path: string): number {
   if (preamble.byteLength < PREAMBLE_BYTES || !preamble.subarray(0, 8).equals(MAGIC))
     throw corruptSnapshot(path, 'it does not start like a snapshot');
@@ -102,16 +105,16 @@ export function encodeChunkHeader(data: Uint8Array, previous: number): { bytes: 
   return { bytes, checksum };
 }
 
-/** The checksum of a chunk: of its length and its data, continuing `previous`. */
+/** The checksum of a chunk's length and data, seeded with the `previous` checksum. */
 export function chunkChecksum(header: Buffer, data: Uint8Array, previous: number): number {
   return crc32(data, crc32(header.subarray(0, 4), previous));
 }
 
-/** What a snapshot should add up to. */
+/** The totals that a snapshot's footer records. */
 export interface SnapshotTotals {
   readonly chunks: number;
   readonly bytes: number;
-  /** The checksum of the last chunk, which covers all before it. */
+  /** The checksum of the last chunk, which also covers all earlier chunks. */
   readonly checksum: number;
 }
 

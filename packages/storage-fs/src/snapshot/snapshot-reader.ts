@@ -29,7 +29,10 @@ export class SnapshotReader {
   #checksum = 0;
   #chunks = 0;
   #bytes = 0;
-  /** The result of the last read, and its position in the file. Never reused: chunks are views of it. */
+  /**
+   * The result of the last read, and its position in the file. The buffer is never reused, because the returned chunks
+   * are views of it.
+   */
   #block: Buffer = Buffer.alloc(0);
   #blockAt = 0;
 
@@ -38,7 +41,7 @@ export class SnapshotReader {
     this.#path = path;
   }
 
-  /** Comes first. */
+  /** Reads the header. Call it before the other methods. */
   async header(): Promise<{ readonly clusterId: string; readonly meta: SnapshotMeta }> {
     const length = snapshotHeaderBytes(await this.#readAt(0, PREAMBLE_BYTES), this.#path);
     const bytes = await this.#readAt(0, length);
@@ -79,7 +82,9 @@ export class SnapshotReader {
     return bytes.equals(found);
   }
 
-  /** The chunks of full size, up to where the file ends. Fails at the first that does not verify. */
+  /**
+   * Yields the full-sized chunks up to the end of the file. Fails at the first chunk that does not pass verification.
+   */
   async *fullChunks(): AsyncGenerator<Uint8Array, void, undefined> {
     for (;;) {
       const data = await this.#chunk();

@@ -9,7 +9,7 @@ import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 const MIB = 1024 * 1024;
 
 describe('SnapshotWriter', () => {
-  it('syncs a large snapshot as it goes, never much at once', async () => {
+  it('syncs a large snapshot in small steps while writing it', async () => {
     let unsynced = 0;
     let most = 0;
     const fileSystem = new SimulatedFileSystem({
@@ -27,7 +27,7 @@ describe('SnapshotWriter', () => {
     const written = fileSystem.files().find((path) => path.endsWith('.snap')) ?? '';
     const bytes = fileSystem.contents(written).byteLength;
     expect(bytes).toBeGreaterThan(20 * MIB);
-    // Chunks are a part of a MiB each, so that this many writes are a quarter of it at most.
+    // Each chunk is one write. The upper bound is the number of 64 KiB writes that make up a quarter of the snapshot.
     expect(most).toBeGreaterThan(1);
     expect(most).toBeLessThan(bytes / 4 / (64 * 1024));
     await close();

@@ -37,7 +37,7 @@ export class SnapshotWriter {
     this.#measureSync = measureSync;
   }
 
-  /** How many bytes of the file were written; the last chunk, which is not full yet, is not among them. */
+  /** The number of bytes written to the file so far. It excludes the last chunk, which is not full yet. */
   get at(): number {
     return this.#at;
   }

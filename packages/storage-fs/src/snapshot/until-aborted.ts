@@ -1,4 +1,7 @@
-/** Yields what `source` yields, and throws the reason of `signal` without waiting for a source that is stuck. */
+/**
+ * Yields the values of `source`. When `signal` aborts, it throws the signal's reason at once, even if the source is
+ * stuck.
+ */
 export async function* untilAborted<Value>(
   source: AsyncIterable<Value>,
   signal: AbortSignal,

@@ -13,15 +13,20 @@ import { describeLog, entry, hardState, lastOf } from './log-model.test.support.
 import { load, openOn } from './opened.test.support.ts';
 import type { SimulatedFileSystem } from './simulated-file-system.ts';
 
-/** A disk between two calls of a node at work, and what must be found there after a crash. */
+/**
+ * The state of a working node's disk between two file system calls, and what the disk must hold after a crash at that
+ * point.
+ */
 export interface CrashPoint extends Expectations {
   readonly seed: number;
-  /** The number of calls that were made before. */
+  /** The number of file system calls before this point. */
   readonly call: number;
   readonly disk: SimulatedFileSystem;
 }
 
-/** Lets a node be born and work, with every kind of call, and keeps the disk as it is after each call to it. */
+/**
+ * Runs a new node through a workload with every kind of call, and keeps a copy of the disk after each file system call.
+ */
 export async function crashPointsOf(seed: number): Promise<readonly CrashPoint[]> {
   const points: CrashPoint[] = [];
   const keep = (): Promise<void> => {
@@ -38,13 +43,16 @@ export async function crashPointsOf(seed: number): Promise<readonly CrashPoint[]
   return points;
 }
 
-/** Which un-synced effects survive, in the order in which the disk asks; those not named do as `rest` says. */
+/**
+ * Which unsynced effects survive a crash. `answers` has one value per effect, in the order in which the disk asks about
+ * them, and `rest` applies to all further effects.
+ */
 interface Choice {
   readonly answers: readonly boolean[];
   readonly rest: boolean;
 }
 
-/** A crash that was made, with what the disk was answered. */
+/** A crashed disk, with the answers that decided which unsynced effects survived. */
 interface Crashed {
   readonly disk: SimulatedFileSystem;
   readonly answers: readonly boolean[];
@@ -62,7 +70,10 @@ function crash({ disk }: CrashPoint, { answers, rest }: Choice): Crashed {
   return { disk: crashed, answers: given };
 }
 
-/** Nothing survives, all does, one effect alone, all but one, and those up to each sector: a write torn there. */
+/**
+ * The typical outcomes of a crash: no effect survives, all effects survive, only one survives, all but one survive, or
+ * only the effects before a given sector survive, as in a torn write.
+ */
 function* usualChoices(effects: number): Generator<Choice> {
   yield { answers: [], rest: false };
   yield { answers: [], rest: true };
@@ -74,8 +85,9 @@ function* usualChoices(effects: number): Generator<Choice> {
 }
 
 /**
- * The states that a crash at this point may leave: with the process alone gone, all that was written; with the power gone,
- * every subset of what was not synced where there are at most `limit` of them, otherwise the usual ones and some by chance.
+ * The disk states that a crash at this point may leave. If only the process dies, all written data remain. If the power
+ * fails, any subset of the unsynced effects may survive. All subsets are tried if there are at most `limit` of them.
+ * Otherwise, the typical subsets and some random ones are tried.
  */
 export function* crashesAt(point: CrashPoint, limit: number): Generator<SimulatedFileSystem> {
   yield point.disk.copy();
@@ -105,8 +117,8 @@ function* usualAndChance(effects: number, limit: number, random: SeededRandom): 
 }
 
 /**
- * Opens what a crash left: everything acknowledged is there, nothing was invented, and what is stored then outlives the
- * next crash. Where `again` is given, the power goes once more while the store recovers.
+ * Opens a crashed disk and checks that it holds all acknowledged data and no invented data, and that a new write
+ * survives the next crash. If `again` is given, the power fails once more while the store recovers.
  */
 export async function expectSound(
   disk: SimulatedFileSystem,
@@ -134,7 +146,7 @@ export async function expectSound(
 async function cutShort(disk: SimulatedFileSystem, random: SeededRandom): Promise<void> {
   disk.cutPowerAfter(1 + random.below(40));
   try {
-    // A process that lived on would reach over into the next life of its disk.
+    // Close the storage, because its background work would otherwise keep using the disk after the crash.
     await (await load(disk)).close();
   } catch (error) {
     if (!(error instanceof Error) || !('code' in error)) throw error;
@@ -142,7 +154,10 @@ async function cutShort(disk: SimulatedFileSystem, random: SeededRandom): Promis
   disk.crash({ random, chance: random.pick([0, 0.5, 1]) });
 }
 
-/** Tries every crash of one node's work; returns how many states those were, and at how many points. */
+/**
+ * Tries every crash during one node's workload. Returns the number of disk states and the number of crash points that
+ * were tried.
+ */
 export async function exploreCrashes(
   seed: number,
   limit: number,

@@ -7,8 +7,8 @@ import { entry, position, write } from './log-model.test.support.ts';
 import { chunksOf } from './opened.test.support.ts';
 
 /*
- * A process in which something else takes every descriptor that it can get, all the time: `node crowded-process <directory>`
- * opens the storage, stores things that need new files, and says so.
+ * A process in which a background loop keeps taking every free file descriptor. `node crowded-process <directory>`
+ * opens the storage, stores data that need new files, and reports its success.
  */
 
 function takeAll(): void {

@@ -68,7 +68,7 @@ export class DamagePlan {
   /** The fault that this write suffers on its way to the disk; null if it suffers none. */
   next(file: SimulatedFile): FileWrite['goesWrong'] {
     if (this.#planned.length === 0) return null;
-    // A file that is open may have got another name since.
+    // Look up the current path, because the file may have been renamed since it was opened.
     const path = [...this.#files()].find(([, other]) => other === file)?.[0];
     const planned =
       path === undefined ? undefined : this.#planned.find((one) => path.includes(one.path ?? ''));
@@ -96,7 +96,7 @@ export class DamagePlan {
     const bytes = write.bytes.byteLength;
     const at = write.to - bytes;
     const sectors = Math.ceil(file.durableSize / SECTOR_BYTES);
-    // Any sector but the one it was meant for.
+    // Choose any sector except the one that the write was meant for.
     const own = name === path ? Math.floor(at / SECTOR_BYTES) : sectors;
     const chosen = below(random, Math.max(1, own < sectors ? sectors - 1 : sectors));
     const to = (chosen < own ? chosen : chosen + 1) * SECTOR_BYTES + (at % SECTOR_BYTES);

@@ -21,11 +21,11 @@ export interface Fault {
   readonly operation?: FileOperation;
   /** The POSIX name of the failure, such as `EIO`. */
   readonly code: string;
-  /** Only calls on a path that contains this count. Default: all. */
+  /** Only calls whose path contains this string are affected. Default: all paths. */
   readonly path?: string;
   /** How many calls succeed first. Default 0. */
   readonly skip?: number;
-  /** How many calls fail then. Default 1. */
+  /** How many calls fail after the skipped calls. Default 1. */
   readonly times?: number;
 }
 
@@ -36,12 +36,12 @@ export type Step =
   | { readonly type: 'last' }
   | { readonly type: 'fail'; readonly error: Error };
 
-/** An error such as a real file system gives. */
+/** Creates an error like those of a real file system. */
 export function fault(code: string, path: string): Error & { readonly code: string } {
   return Object.assign(new Error(`${code}: ${path}`), { code });
 }
 
-/** Decides, call by call, which ones fail. */
+/** Decides for each call whether it fails. */
 export class FaultPlan {
   #faults: { readonly fault: Fault; skip: number; times: number }[] = [];
   #powerCutIn = Infinity;

@@ -3,7 +3,7 @@
  * as zeros when it grows again.
  */
 export class GrowingBytes {
-  /** Zeros behind {@link byteLength}. */
+  /** All bytes beyond {@link byteLength} are zero. */
   #memory: Buffer = Buffer.alloc(0);
   #length = 0;
 
@@ -11,12 +11,12 @@ export class GrowingBytes {
     return this.#length;
   }
 
-  /** The bytes themselves, until the next change. */
+  /** A view of the bytes, not a copy. It is valid until the next change. */
   view(from = 0, to: number = this.#length): Buffer {
     return this.#memory.subarray(from, Math.min(to, this.#length));
   }
 
-  /** Lengthens by zeros, or cuts off. */
+  /** Extends the array with zeros, or truncates it. */
   resize(length: number): void {
     if (length < this.#length) this.#memory.fill(0, length, this.#length);
     else this.#reserve(length);

@@ -8,7 +8,10 @@ import { SimulatedFileSystem } from './simulated-file-system.ts';
 
 const META = { ...position(3, 1), id: 's', configuration: configuration([]) };
 
-/** A directory with three segments, a snapshot, and every kind of record; after a clean stop, or a kill -9 at rest. */
+/**
+ * A directory with three segments, a snapshot and every kind of record. Its node was either stopped cleanly, or killed
+ * with `kill -9` while idle.
+ */
 export async function smallDirectory(end: 'stopped' | 'killed'): Promise<SimulatedFileSystem> {
   const fileSystem = new SimulatedFileSystem();
   const { logStore, snapshotStore, close } = await load(fileSystem);
@@ -19,7 +22,7 @@ export async function smallDirectory(end: 'stopped' | 'killed'): Promise<Simulat
   await snapshotStore.write(META, chunksOf(new Uint8Array(700).fill(5)));
   await logStore.compact(position(3, 1));
   await logStore.append(write(entry(29, 2, 'the last')));
-  // Behind the last sync, the watermark is written without any caller waiting for it.
+  // The watermark is written in the background after the last sync, so give that write time to finish.
   await new Promise((resolve) => setImmediate(resolve));
   if (end === 'stopped') await close();
   else fileSystem.restart();
@@ -27,7 +30,10 @@ export async function smallDirectory(end: 'stopped' | 'killed'): Promise<Simulat
   return fileSystem;
 }
 
-/** Everything a node would find; a log that needs a snapshot which is gone is refused, as a node refuses it. */
+/**
+ * Describes everything that a starting node would load. Like a node, it refuses a log that depends on a missing
+ * snapshot.
+ */
 export async function describeAll(fileSystem: SimulatedFileSystem): Promise<string> {
   const { log, snapshotStore, close } = await load(fileSystem);
   try {
@@ -50,7 +56,7 @@ const DETECTED: ReadonlySet<StorageErrorCode> = new Set<StorageErrorCode>([
   'wrong_node',
 ]);
 
-/** How many directories came out how, after harm was done to each in another way. */
+/** Damages copies of a directory, each in a different way, and counts the outcomes. */
 export class Tally {
   readonly #sound: SimulatedFileSystem;
   readonly #expected: string;
@@ -64,7 +70,7 @@ export class Tally {
     this.#expected = expected;
   }
 
-  /** Tries one harm in `step`. */
+  /** Creates a tally that tries only one in every `step` of the kinds of damage that it is given. */
   static async of(sound: SimulatedFileSystem, step = 1): Promise<Tally> {
     return new Tally(sound, await describeAll(sound.copy()), step);
   }
@@ -82,7 +88,10 @@ export class Tally {
     return `${this.total} tried: ${counts.join(', ')}`;
   }
 
-  /** Does harm to a copy; fails unless that is detected, with nothing changed, or does not matter. */
+  /**
+   * Damages a copy of the directory. Fails unless the damage is harmless, or is detected without any file being
+   * changed.
+   */
   async try(what: string, harm: (fileSystem: SimulatedFileSystem) => Promise<void> | void): Promise<void> {
     if (this.#offered++ % this.#step !== 0) return;
     const harmed = this.#sound.copy();
@@ -97,7 +106,7 @@ export class Tally {
     this.#outcomes.set(outcome, this.count(outcome) + 1);
   }
 
-  /** What was noticed; null where all is as it should be. */
+  /** Returns the error that reports the damage, or null if the directory loads with the expected contents. */
   async #errorOf(fileSystem: SimulatedFileSystem): Promise<StorageError | null> {
     try {
       const found = await describeAll(fileSystem);
@@ -111,7 +120,10 @@ export class Tally {
   }
 }
 
-/** All files but the lock. The log was opened, and marked, before a snapshot was looked at. */
+/**
+ * The contents of all files except the lock. If the error concerns a snapshot, the log is left out too, because it was
+ * opened and marked before the snapshot was read.
+ */
 function imageOf(fileSystem: SimulatedFileSystem, error: StorageError): string {
   return fileSystem
     .files()

@@ -19,7 +19,7 @@ export interface StorageHarness {
   end(): Promise<void>;
 }
 
-/** On a simulated disk, of which a crash keeps any of what was not synced. */
+/** A harness on a simulated disk. A crash keeps a random part of the unsynced data. */
 export class SimulatedHarness implements StorageHarness {
   readonly fileSystem = new SimulatedFileSystem();
   readonly #random: SeededRandom;
@@ -57,7 +57,7 @@ export class SimulatedHarness implements StorageHarness {
   }
 }
 
-/** On the files of this machine. A crash is a copy of the directory, taken while the store is at work. */
+/** A harness on real files. It imitates a crash by copying the directory while the store is running. */
 export class RealHarness implements StorageHarness {
   readonly #opened: Storage[] = [];
   readonly #root: Promise<string> = mkdtemp(join(tmpdir(), 'storage-fs-conformance-'));
@@ -74,7 +74,8 @@ export class RealHarness implements StorageHarness {
     const before = await this.#directory();
     this.#lives += 1;
     const after = await this.#directory();
-    // A removal or a rename may be under way in the thread pool. No further one begins while this loop runs.
+    // A removal or a rename may be in progress in the thread pool, and make the copy fail. Retrying is enough, because
+    // no further operation can begin while this synchronous loop runs.
     for (let attempt = 1; ; attempt++) {
       try {
         return cpSync(before, after, {

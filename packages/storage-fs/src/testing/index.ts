@@ -1,6 +1,6 @@
 /**
- * A file system in memory that loses, tears, fails and rots on demand; for testing what is built on
- * `@seaworthy/storage-fs`, or on its `FileSystem` port.
+ * An in-memory file system that loses, tears and corrupts data, and fails calls, on demand. Use it to test code that is
+ * built on `@seaworthy/storage-fs`, or on its `FileSystem` port.
  *
  * @packageDocumentation
  */

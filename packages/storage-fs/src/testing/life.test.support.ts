@@ -14,7 +14,7 @@ import {
 import { chunksOf, joined, type Opened } from './opened.test.support.ts';
 import { SimulatedFileSystem, type SimulatedFileSystemOptions } from './simulated-file-system.ts';
 
-/** A snapshot's data follow from its index, so that any of them can be checked. */
+/** A snapshot's data are derived from its index, so that any snapshot can be checked. */
 function snapshotBytes(index: number): Uint8Array {
   const random = new SeededRandom(index);
   return randomBytes(random, random.below(1500));
@@ -26,15 +26,18 @@ function snapshotMeta(index: number): SnapshotMeta {
 
 /** What a disk may hold at one moment. */
 export interface Expectations {
-  /** Every log that may be found. */
+  /** Every version of the log that the disk may hold. */
   readonly possible: readonly StoredLog[];
   /** The newest snapshot that was acknowledged, and the newest that was begun. */
   readonly snapshot: { readonly acknowledged: number; readonly begun: number };
-  /** The same of notes, which hold their number; 0 where there is none. */
+  /**
+   * The newest note that was acknowledged, and the newest that was begun. Each note holds its own number, and 0 means
+   * no note.
+   */
   readonly note: { readonly acknowledged: number; readonly begun: number };
 }
 
-/** Fails unless what was opened is what may be there. */
+/** Fails unless the loaded log is one of the possible versions. */
 export function expectLog({ possible }: Expectations, log: StoredLog): void {
   expect(possible.map(describeLog)).toContain(describeLog(log));
 }
@@ -55,7 +58,7 @@ export async function expectNote({ note }: Expectations, storage: Storage): Prom
   expect(found).toBeLessThanOrEqual(note.begun);
 }
 
-/** Fails unless the entries that are read from the disk are those that were loaded. */
+/** Fails unless reading from the disk returns the same entries as loading the log did. */
 export async function expectReads({ log, logStore }: Opened): Promise<void> {
   const entries: Entry[] = [];
   while (entries.length < log.entries.length) {
@@ -67,11 +70,11 @@ export async function expectReads({ log, logStore }: Opened): Promise<void> {
   expect(describeLog({ ...log, entries })).toBe(describeLog(log));
 }
 
-/** A node at work, and what its disk may hold at each moment. */
+/** Runs a random workload on a node's storage, and tracks what the disk may hold at each moment. */
 export class Life implements Expectations {
   readonly fileSystem: SimulatedFileSystem;
   readonly random: SeededRandom;
-  /** The last one is what the process, while it lives, takes for its log. */
+  /** The last element is the log as the running process sees it. */
   possible: readonly StoredLog[] = [EMPTY];
   snapshot = { acknowledged: 0, begun: 0 };
   note = { acknowledged: 0, begun: 0 };
@@ -106,7 +109,7 @@ export class Life implements Expectations {
     this.possible = [...this.possible, ...outcomes];
     const complete = outcomes.at(-1) ?? current;
     await operation.run(storage.logStore);
-    // What was possible before this call was acknowledged is not any more.
+    // Now that this call is acknowledged, the earlier versions of the log are no longer possible.
     this.possible = this.possible.slice(this.possible.indexOf(complete));
   }
 

@@ -21,7 +21,7 @@ export function write(...entries: readonly Entry[]): LogWrite {
 
 export const EMPTY: StoredLog = { hardState: hardState(0), base: position(0, 0), entries: [] };
 
-/** One text for each log, for comparison. */
+/** Describes a log as a string, so that logs can be compared. */
 export function describeLog(log: StoredLog): string {
   const entries = log.entries.map(
     ({ index, term: ofTerm, kind, data }) =>
@@ -31,7 +31,10 @@ export function describeLog(log: StoredLog): string {
   return `term ${hard.term} vote ${hard.votedFor ?? '-'} base ${base.index}:${base.term} entries ${entries.join(' ')}`;
 }
 
-/** One call of a log store, and the logs that a crash may leave of it, the complete one last. */
+/**
+ * One call to a log store, and the versions of the log that a crash during the call may leave. The last version is the
+ * result of the completed call.
+ */
 export interface Operation {
   readonly run: (store: LogStore) => Promise<void>;
   readonly outcomes: (log: StoredLog) => readonly StoredLog[];
@@ -74,7 +77,7 @@ export function reset(base: LogPosition): Operation {
   return { run: (store) => store.reset(base), outcomes: (log) => [{ ...log, base, entries: [] }] };
 }
 
-/** Any call that a node might make on this log. */
+/** Returns a random call that a node might make on this log. */
 export function randomOperation(random: SeededRandom, log: StoredLog): Operation {
   const last = lastOf(log);
   const chance = random.fraction();

@@ -29,7 +29,7 @@ export function openOn(
   });
 }
 
-/** Opens and loads. Where the load fails, the storage is closed again. */
+/** Opens the storage and loads the log. If loading fails, the storage is closed again. */
 export async function load(
   fileSystem: SimulatedFileSystem,
   options: Partial<StorageOptions> = {},
@@ -44,7 +44,9 @@ export async function load(
   }
 }
 
-/** What a call failed with; fails itself when it did not, or with anything but a StorageError. */
+/**
+ * Returns the `StorageError` with which a call failed. Throws if the call succeeded, or failed with any other error.
+ */
 export async function failureOf(call: Promise<unknown>): Promise<StorageError> {
   try {
     await call;

@@ -1,7 +1,7 @@
 import { fault } from './fault-plan.ts';
 import { happens, SimulatedFile, type Survival } from './simulated-file.ts';
 
-/** What a name stands for. */
+/** The file or directory that a name refers to. */
 export type SimulatedNode = SimulatedFile | SimulatedDirectory;
 
 /** Gives `node` the name `name`, or removes that name if `node` is null. `from` is the node's former name. */
@@ -59,7 +59,7 @@ export class SimulatedDirectory {
     return copy;
   }
 
-  /** The files in it and below it, with their paths. */
+  /** The files in this directory and its subdirectories, with their paths. */
   *files(path = ''): Generator<readonly [path: string, file: SimulatedFile], void, undefined> {
     for (const [name, node] of this.names) {
       if (node instanceof SimulatedFile) yield [`${path}/${name}`, node];

@@ -24,7 +24,7 @@ describe('SimulatedFileSystem', () => {
     expect(fileSystem.contents('/named').byteLength).toBe(0);
   });
 
-  it('tears a write at sectors', async () => {
+  it('tears a write at sector boundaries', async () => {
     const fileSystem = await withFile(new Uint8Array(8 * SECTOR_BYTES));
     const file = await fileSystem.open('/a', 'write');
     await file.write([new Uint8Array(8 * SECTOR_BYTES - 100).fill(1)], 50);
@@ -83,7 +83,7 @@ describe('SimulatedFileSystem', () => {
     expect(new Set(fileSystem.contents('/a'))).toEqual(new Set([0]));
   });
 
-  it('fills up', async () => {
+  it('fails a write with ENOSPC when it is full, and keeps the part that fits', async () => {
     const fileSystem = await withFile(new Uint8Array(4));
     fileSystem.capacityBytes = 6;
     const file = await fileSystem.open('/a', 'write');
@@ -111,7 +111,7 @@ describe('SimulatedFileSystem', () => {
     expect(await fileSystem.kind('/none')).toBe(null);
   });
 
-  it('has no room after a given number of further bytes, until there is room again', async () => {
+  it('becomes full after a given number of further bytes, until space is freed', async () => {
     const fileSystem = await withFile(new Uint8Array(100));
     fileSystem.fullAfter(10);
     const file = await fileSystem.open('/a', 'write');
@@ -145,7 +145,7 @@ describe('SimulatedFileSystem', () => {
     await file.size();
   });
 
-  it('can tear a write that it reports as synced, which shows after a power failure', async () => {
+  it('can tear a write that it reports as synced, so that the damage appears after a power failure', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const fileSystem = await withFile(new Uint8Array(40));
       const file = await fileSystem.open('/a', 'write');
@@ -225,6 +225,6 @@ describe('SimulatedFileSystem', () => {
       fileSystem.crash();
     }
     expect(fileSystem.usedBytes).toBe(32 << 20);
-    // Were the file copied for each of them, this would have taken hours.
+    // If the file were copied for each write, this loop would take hours.
   });
 });

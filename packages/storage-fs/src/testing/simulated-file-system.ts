@@ -12,11 +12,16 @@ import { DamagePlan, type Damage, type DamageOptions } from './damage.ts';
 import { directoryAt, fileAt, findNode, placeOf, SimulatedDirectory } from './simulated-directory.ts';
 import { SimulatedFile, type Survival } from './simulated-file.ts';
 
-/** How a {@link SimulatedFileSystem} differs from an instant, unlimited and flawless one. */
+/**
+ * Options that add limits or delays to a {@link SimulatedFileSystem}, which is otherwise instant, unlimited and
+ * flawless.
+ */
 export interface SimulatedFileSystemOptions {
   /** The sum of all file sizes beyond which a write fails with `ENOSPC`, in bytes. Default: none. */
   readonly capacityBytes?: number;
-  /** Is awaited before each call takes effect; for latency in virtual time, or to hold a call. */
+  /**
+   * A hook that is awaited before each call takes effect. Use it to add latency in virtual time, or to block a call.
+   */
   readonly before?: (operation: FileOperation, path: string) => Promise<void>;
 }
 
@@ -56,12 +61,18 @@ export class SimulatedFileSystem implements FileSystem {
     this.#plan.add(planned);
   }
 
-  /** Cuts the power in the `count`-th call from now: it is done but not synced, and it and all later calls reject with `EPOWER`. */
+  /**
+   * Cuts the power during the `count`-th call from now. That call takes effect but is not synced. It rejects with
+   * `EPOWER`, as do all later calls.
+   */
   cutPowerAfter(count: number): void {
     this.#plan.cutPowerAfter(count);
   }
 
-  /** Leaves room for the given number of further bytes; then the disk is full (`ENOSPC`). `Infinity` makes room again. */
+  /**
+   * Makes the disk full (`ENOSPC`) once the given number of further bytes has been stored. `Infinity` removes the
+   * limit.
+   */
   fullAfter(bytes: number): void {
     this.capacityBytes = this.usedBytes + bytes;
   }
@@ -84,26 +95,30 @@ export class SimulatedFileSystem implements FileSystem {
   }
 
   /**
-   * The next write to a file whose path contains `path` lands elsewhere, off by whole sectors, in any file or in one whose
-   * path contains `onto`, though its sync succeeds. Readers see it where it should be until the next {@link crash}.
+   * Misdirects the next write to a file whose path contains `path`, although the sync succeeds. The data land in
+   * another sector, at the same offset within the sector. That sector belongs to a file whose path contains `onto`, or
+   * by default to any file. Readers see the data in the intended place until the next {@link crash}.
    */
   misdirectNext(options: DamageOptions & { readonly onto?: string }): void {
     this.#damage.misdirectNext(options);
   }
 
-  /** Inverts one bit, which `random` chooses, of the durable bytes of a file whose path contains `path`; null without any. */
+  /**
+   * Flips one random bit in the durable data of a file whose path contains `path`. Returns null if there are no such
+   * data.
+   */
   rot(options: DamageOptions): Damage | null {
     return this.#damage.rot(options);
   }
 
-  /** What was torn, misdirected and rotten so far, in order. */
+  /** The torn writes, misdirected writes and bit rot so far, in order. */
   get damage(): readonly Damage[] {
     return this.#damage.done;
   }
 
   /**
-   * Simulates a power failure and a reboot. Unsynced data are lost, except what `survival` lets through, and so are
-   * planned faults, handles and locks.
+   * Simulates a power failure and a reboot. Unsynced data are lost, except for the parts that `survival` keeps. Planned
+   * faults, handles and locks are discarded too.
    */
   crash(survival: Survival | null = null): void {
     this.#root.crash(survival);
@@ -111,7 +126,9 @@ export class SimulatedFileSystem implements FileSystem {
     this.restart();
   }
 
-  /** Ends the process but not the machine: everything written stays, handles and locks are gone. */
+  /**
+   * Simulates the end of the process without a reboot. All written data remain, but handles and locks are discarded.
+   */
   restart(): void {
     this.#plan = new FaultPlan();
     this.#damage.clear();
@@ -137,7 +154,7 @@ export class SimulatedFileSystem implements FileSystem {
     return new Uint8Array(fileAt(this.#root, path).view());
   }
 
-  /** Puts a file there, durably; its directory must exist. */
+  /** Creates a durable file at `path`. Its directory must exist. */
   put(path: string, bytes: Uint8Array): void {
     const { directory, name } = placeOf(this.#root, path);
     const file = new SimulatedFile();
@@ -297,7 +314,7 @@ export class SimulatedFileSystem implements FileSystem {
     };
   }
 
-  /** A full disk takes what it can of a write. */
+  /** If the disk fills up, it still stores the part of the write that fits. */
   #write(path: string, file: SimulatedFile, buffers: readonly Uint8Array[], position: number): void {
     const bytes = Buffer.concat(buffers);
     const grows = Math.max(0, position + bytes.byteLength - file.size);
@@ -306,7 +323,8 @@ export class SimulatedFileSystem implements FileSystem {
     const missing = Math.max(0, grows - Math.max(0, room));
     const taken = bytes.subarray(0, Math.max(0, bytes.byteLength - missing));
     file.write(position, taken, this.#damage.next(file));
-    // A file that was removed while it is open should not count, so the sum may be too large until it is recomputed.
+    // This also counts a write to an open file that has been removed, so the sum may be too large until it is
+    // recomputed.
     if (this.#used !== null) this.#used += grows - missing;
     if (missing > 0) throw fault('ENOSPC', path);
   }

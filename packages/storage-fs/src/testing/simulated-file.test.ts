@@ -7,7 +7,10 @@ type Change =
   | { readonly type: 'write'; readonly at: number; readonly bytes: Uint8Array }
   | { readonly type: 'truncate'; readonly length: number };
 
-/** What a file is, with no regard to cost: both sides whole, and the changes between them. */
+/**
+ * A simple, inefficient model of a file: complete copies of its visible and its durable contents, and the pending
+ * changes between them.
+ */
 class NaiveFile {
   content: Uint8Array = new Uint8Array(0);
   durable: Uint8Array = new Uint8Array(0);

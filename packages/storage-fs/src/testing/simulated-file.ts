@@ -9,7 +9,7 @@ import { GrowingBytes } from './growing-bytes.ts';
 export type Survival =
   { readonly random: Random; readonly chance: number } | { readonly survives: () => boolean };
 
-/** What a disk writes whole or not at all, in bytes. */
+/** The number of bytes that a disk writes atomically. */
 export const SECTOR_BYTES = 512;
 
 export function happens(survival: Survival): boolean {
@@ -23,7 +23,7 @@ interface Range {
   readonly to: number;
 }
 
-/** A write as the disk gets it; `bytes` end at `to`. */
+/** A write as the disk receives it. Its `bytes` end at the offset `to`. */
 export interface FileWrite extends Range {
   readonly type: 'write';
   readonly bytes: Uint8Array;
@@ -39,8 +39,9 @@ interface Truncation extends Range {
 type Change = FileWrite | Truncation;
 
 /**
- * A file: what a reader sees, what the disk holds, and the changes between the two. The two sides differ only where a
- * change is pending or went astray, so each operation costs only what it changes.
+ * A file: the contents that a reader sees, the contents on the disk, and the changes between the two. The two copies
+ * differ only where a change is pending or was lost, so the cost of an operation depends only on the bytes that it
+ * changes.
  */
 export class SimulatedFile {
   #content = new GrowingBytes();
@@ -57,12 +58,12 @@ export class SimulatedFile {
     return this.#durable.byteLength;
   }
 
-  /** What a reader sees, until the next change. */
+  /** A view of the contents that a reader sees. It is valid until the next change. */
   view(from?: number, to?: number): Buffer {
     return this.#content.view(from, to);
   }
 
-  /** Takes `bytes`, which must not change any more. */
+  /** Keeps `bytes` without copying them, so the caller must not change them afterwards. */
   write(at: number, bytes: Uint8Array, goesWrong: FileWrite['goesWrong'] = null): void {
     // If the write begins after the end of the file, the gap is filled with zeros.
     const from = Math.min(at, this.#content.byteLength);
@@ -101,13 +102,15 @@ export class SimulatedFile {
     this.#astray = [];
   }
 
-  /** Inverts one bit, for readers and on the platters. */
+  /** Flips one bit, both in the contents that readers see and on the disk. */
   flip(byte: number, bit: number): void {
     this.#content.flip(byte, bit);
     this.#durable.flip(byte, bit);
   }
 
-  /** Takes a misdirected write, as far as it fits into the file. Readers see it wherever no change is pending. */
+  /**
+   * Applies a misdirected write, as far as it fits into the file. Readers see it at once only if no change is pending.
+   */
   strike(at: number, bytes: Uint8Array): void {
     const fitting = bytes.subarray(0, Math.max(0, this.#durable.byteLength - at));
     if (fitting.byteLength === 0) return;
@@ -128,7 +131,7 @@ export class SimulatedFile {
     return copy;
   }
 
-  /** Brings a part of a write to the platters, and nothing else of it. */
+  /** Stores only the first `length` bytes of a write on the disk. */
   reachPartly({ to, bytes }: FileWrite, length: number): void {
     this.#durable.write(to - bytes.byteLength, bytes.subarray(0, length));
   }

@@ -2,11 +2,11 @@ import { entry, hardState } from './log-model.test.support.ts';
 import { openStorage } from '../storage.ts';
 
 /*
- * A process to be killed: `node writer-process <directory>`. It opens the storage, says "open", and appends entries as fast as
- * it can, several at a time; it says "acknowledged <index>" when one is durable.
+ * A process for tests to kill: `node writer-process <directory>`. It opens the storage, prints "open", and appends
+ * entries as fast as it can, several at a time. It prints "acknowledged <index>" when an entry is durable.
  */
 
-/** What entry `index` holds, so that the test can tell. */
+/** The data of entry `index`. They are derived from the index, so that the test can check them. */
 export function dataFor(index: number): Buffer {
   return Buffer.alloc(20 + ((index * 37) % 900), `entry ${index}.`);
 }

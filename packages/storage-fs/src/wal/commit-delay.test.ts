@@ -42,7 +42,7 @@ class TimedLog {
     await this.clock.advanceUntil(() => isDone, 60_000, 0.5);
   }
 
-  /** How long the sync for `call` waits, after eight entries have shared the last one. */
+  /** Measures how long the sync for `call` is delayed, when eight entries shared the previous sync. */
   async waitOf(call: () => Promise<unknown>): Promise<number> {
     await this.finish(Promise.all(Array.from({ length: 8 }, () => this.append())));
     const [calledAt, count] = [this.clock.monotonicNow(), this.syncs.length];
@@ -55,7 +55,7 @@ describe('on a slow disk', () => {
   it.each([
     { delaysCommits: true, syncs: 21 },
     { delaysCommits: false, syncs: 40 },
-  ])('eight clients write twenty times in $syncs syncs: delay $delaysCommits', async (expected) => {
+  ])('eight clients that write twenty times each need $syncs syncs if delaysCommits is $delaysCommits', async (expected) => {
     const log = await TimedLog.open(10, { delaysCommits: expected.delaysCommits });
     const pause = (ms: number) => new Promise<void>((resolve) => log.clock.schedule(ms, resolve));
     const client = async (_: unknown, position: number): Promise<void> => {
@@ -77,7 +77,7 @@ describe('on a slow disk', () => {
     { syncMs: 1.5, waitMs: 0 },
     { syncMs: 6, waitMs: 3 },
     { syncMs: 200, waitMs: 5 },
-  ])('with syncs of $syncMs ms, an entry waits $waitMs ms for others, once', async ({ syncMs, waitMs }) => {
+  ])('with syncs of $syncMs ms, an entry waits $waitMs ms for more entries, and the next lone entry does not wait', async ({ syncMs, waitMs }) => {
     const log = await TimedLog.open(syncMs);
     expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
     const calledAt = log.clock.monotonicNow();

@@ -22,7 +22,7 @@ export interface LiveSegment {
   readonly path: string;
   readonly header: SegmentHeader;
   readonly scan: Scan;
-  /** Where the last byte that is not zero ends; beyond `scan.end` where the tail is torn. */
+  /** The offset after the last non-zero byte. It is greater than `scan.end` if the tail is torn. */
   readonly dirtyEnd: number;
 }
 
@@ -33,7 +33,7 @@ export interface LogExamination {
   readonly live: LiveSegment;
   /** The last segment that continues the log after earlier damage; null if there is none. */
   readonly resumed: SegmentHeader | null;
-  /** The discarded segments: those that were damaged and those after them, up to the segment that continued the log. */
+  /** The discarded segments: the damaged segments and their successors, up to the segment that continued the log. */
   readonly givenUp: readonly string[];
 }
 
@@ -44,7 +44,7 @@ export interface Salvage {
   readonly cut: Resumption & { readonly chain: number };
 }
 
-/** A segment by its number. */
+/** A segment file and its sequence number. */
 interface NumberedFile {
   readonly sequence: number;
   readonly path: string;
@@ -82,11 +82,11 @@ export interface ExaminationOptions {
   readonly identity: StorageIdentity;
   /** Null while the directory is being initialised. */
   readonly watermark: Watermark | null;
-  /** For entries up to this index, only the terms are kept. Default: for all entries. */
+  /** For entries up to this index, only the terms are kept in memory. By default, this applies to all entries. */
   readonly omitThrough?: number;
 }
 
-/** Reads and verifies a whole log and changes nothing. Fails where the log cannot be verified. */
+/** Reads and verifies a whole log without changing it. Fails if the log cannot be verified. */
 export async function examineLog(
   fileSystem: FileSystem,
   directory: string,
@@ -119,7 +119,7 @@ export function isDamage(error: unknown): error is StorageError {
   return error.code === 'corrupt_log' || isUnreadable(error);
 }
 
-/** A segment that counts, up to byte `until`. */
+/** A segment whose records belong to the log up to byte `until`. */
 interface Stage extends NumberedFile {
   readonly until: number;
 }
@@ -204,7 +204,7 @@ class Examiner {
       });
     } catch (error) {
       if (!isDamage(error)) throw error;
-      // The error is thrown when this segment's turn comes, so that the segments before it can be salvaged.
+      // The error is deferred until this segment is examined, so that the earlier segments can be salvaged.
       this.#unreadable.set(path, error);
       return null;
     }
@@ -262,7 +262,7 @@ class Examiner {
     } finally {
       if (scan.end > HEADER_BYTES) this.#good = { sequence, at: scan.end, chain: scan.chain };
     }
-    // The first record was durable before the file got its name.
+    // A segment cannot be empty, because its first record was durable before the file got its final name.
     if (records === 0) throw corrupt(path, 'does not begin with a hard state');
     return scan;
   }

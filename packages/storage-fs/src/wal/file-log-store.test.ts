@@ -111,7 +111,7 @@ describe('FileLogStore', () => {
     expect(settled).toEqual(Array.from({ length: 500 }, (_, at) => at + 1));
   });
 
-  it('gathers the calls of one turn into one sync', async () => {
+  it('uses one sync for all calls that are made in the same turn of the event loop', async () => {
     const { fileSystem, syncs } = gated();
     const { logStore } = await load(fileSystem);
     const before = syncs.length;
@@ -119,7 +119,7 @@ describe('FileLogStore', () => {
     expect(syncs.length - before).toBe(1);
   });
 
-  it('continues in new segments, and repeats the term and vote in each', async () => {
+  it('rolls over to new segments, and repeats the term and vote in each segment', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     await logStore.append({ hardState: hardState(2, 'n3'), entries: [] });
@@ -135,7 +135,7 @@ describe('FileLogStore', () => {
     expect(log.entries.map(({ index }) => index)).toEqual([60]);
   });
 
-  it('compacts everything, and nothing twice', async () => {
+  it('can compact the whole log, and ignores a compaction of entries that are already compacted', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await load(fileSystem);
     await first.logStore.append(write(entry(1, 1), entry(2, 1), entry(3, 4)));
@@ -162,7 +162,7 @@ describe('FileLogStore', () => {
     expect(log.entries.map(({ index }) => index)).toEqual([1001]);
   });
 
-  it('leaves no segment behind that a reset emptied', async () => {
+  it('removes the segments that a reset has made obsolete', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     for (let index = 1; index <= 40; index++)
@@ -208,7 +208,7 @@ describe('FileLogStore', () => {
     ['a term that falls along the log', append(write(entry(4, 1)))],
     ['a term that falls', append({ hardState: hardState(1), entries: [] })],
     ['a vote for no node', append({ hardState: { ...hardState(9), votedFor: '?' as never }, entries: [] })],
-  ])('refuses %s and everything after it, but serves what came before', async (_, operation) => {
+  ])('refuses %s and all later calls, but completes the earlier calls', async (_, operation) => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     const served = logStore.append({

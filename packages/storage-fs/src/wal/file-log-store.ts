@@ -37,8 +37,8 @@ export class FileLogStore implements LogStore {
   readonly #context: WalContext;
   readonly #delay: CommitDelay | null;
   /**
-   * Resolves when loading is over. It does not hold the loaded entries, which would otherwise stay in memory as long as
-   * the store.
+   * Resolves when loading is over. It does not resolve to the loaded entries, which would otherwise stay in memory for
+   * the lifetime of the store.
    */
   #loading: Promise<void> | null = null;
   #open: OpenLog | null = null;
@@ -151,7 +151,8 @@ export class FileLogStore implements LogStore {
       const { replay, salvaged, wal } = await recoverLog(this.#context, omitThrough);
       const stored = { ...replay.stored, ...(salvaged !== null && { salvaged }) };
       this.#open = { wal, outline: new LogOutline(replay) };
-      // A crash may have come between a compaction and the removal of what it freed.
+      // The previous process may have crashed after a compaction, but before it removed the segments that the
+      // compaction freed.
       this.#removeDead(wal);
       return stored;
     } catch (error) {
@@ -159,7 +160,7 @@ export class FileLogStore implements LogStore {
     }
   }
 
-  /** The log, or why it cannot be used. */
+  /** Returns the open log, or the error that explains why it cannot be used. */
   #atWork(): OpenLog | StorageError {
     if (this.#failure !== null) return this.#failure;
     if (this.#closing !== null) return this.#closed();

@@ -10,9 +10,9 @@ import { readSegment, type SegmentReader } from './segment-reader.ts';
 import type { Watermark } from './watermark.ts';
 
 /**
- * Where a damaged log ended, according to its last readable entry. Null if the damaged data after that entry may have
- * been an entry too. The result is never earlier than the real end, because the node may have acknowledged everything
- * up to there.
+ * Finds the position at which a damaged log ended, from its last readable entry. Returns null if the damaged data after
+ * that entry may have been an entry too. The result must never be earlier than the real end, because the node may have
+ * acknowledged every entry up to the real end.
  */
 export async function findEnd(
   fileSystem: FileSystem,
@@ -25,7 +25,7 @@ export async function findEnd(
   try {
     return await readSegment(fileSystem, newest.path, async (reader) => {
       const header = decodeSegmentHeader(await reader.read(0, HEADER_BYTES), newest.path);
-      // A copy of an older segment verifies too, and ends before the log did.
+      // The file may be a copy of an older segment. Such a copy passes verification, but would give too early an end.
       if (header.sequence !== newest.sequence) return null;
       const { last, end } = await lastOf(reader, header);
       return end < durable ? null : withEarlier(last, header.lost);
@@ -37,12 +37,15 @@ export async function findEnd(
 }
 
 /**
- * No record begins within this many bytes of zeros. The first fields of a header that follows may be zeros too, and so
- * lie within them.
+ * The number of bytes that are checked for zeros at a time. The header of the next record may begin with zeros, and so
+ * may start within the last bytes of a block of zeros.
  */
 const STEP_BYTES = 4096;
 
-/** Finds where the next record may begin if none begins at `at`, and whether only zeros lie before it. */
+/**
+ * Given that no record begins at `at`, returns the next offset at which a record may begin, and whether the skipped
+ * bytes are all zeros.
+ */
 export async function skipToRecord(
   reader: SegmentReader,
   at: number,
@@ -52,9 +55,12 @@ export async function skipToRecord(
 }
 
 /**
- * Keeps reading after damage. The damaged part may have been an entry, unless a later entry shows more. A record's
- * checksum does not cover its offset, so a misdirected write can put an intact old record after the newest. The
- * record's durable part reveals that, because it never shrinks from one write to the next.
+ * Finds the last entry of a segment, reading past any damage. A damaged part may have been an entry, so the end is
+ * unknown unless a readable entry follows the damage.
+ *
+ * A record's checksum does not cover its offset, so a misdirected write can put an intact old record after the newest
+ * record. The old record's `durable` field gives it away, because that field never decreases from one write to the
+ * next.
  */
 async function lastOf(
   reader: SegmentReader,

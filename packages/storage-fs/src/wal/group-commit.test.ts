@@ -6,7 +6,7 @@ import { load, type Opened } from '../testing/opened.test.support.ts';
 import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 import type { SyncMode } from '../storage.ts';
 
-/** A disk that counts syncs of segments, and holds each until it is let go on. */
+/** A disk that counts the syncs of segments, and blocks each sync until the test releases it. */
 class HeldDisk {
   syncs = 0;
   #held: (() => void)[] = [];
@@ -60,7 +60,7 @@ describe('group commit', () => {
     ['group', 1],
     ['each', 40],
     ['none', 0],
-  ] as const)('with "%s", forty calls at once cost %i syncs', async (sync, syncs) => {
+  ] as const)('with sync mode "%s", forty concurrent calls cost %i syncs', async (sync, syncs) => {
     const disk = new HeldDisk();
     const { logStore } = await open(disk, sync);
     await Promise.all(Array.from({ length: 40 }, (_, at) => logStore.append(write(entry(at + 1, 1)))));

@@ -2,7 +2,8 @@ const LOW = 0x1_0000_0000;
 
 /** Writes a whole number below 2^53 as 64 bits, without the cost of a BigInt. */
 export function writeUint53(target: Buffer, value: number, offset: number): void {
-  // One check covers both words. The checks in Buffer's methods would take longer than the rest of a short record.
+  // One range check covers both 32-bit words. The checks in Buffer's methods would take longer than encoding the rest
+  // of a short record.
   if (!(value >= 0 && value < LOW * LOW && offset >= 0 && offset + 8 <= target.length))
     throw new RangeError(`cannot write ${value} at ${offset} of ${target.length} bytes`);
   const high = Math.floor(value / LOW);
@@ -12,18 +13,21 @@ export function writeUint53(target: Buffer, value: number, offset: number): void
   }
 }
 
-/** Reads what {@link writeUint53} wrote; NaN for a number that a safe integer cannot hold. */
+/** Reads a number that {@link writeUint53} wrote. Returns NaN if the value is not a safe integer. */
 export function readUint53(source: Buffer, offset: number): number {
   const high = source.readUInt32LE(offset + 4);
   return high >= 0x20_0000 ? Number.NaN : high * LOW + source.readUInt32LE(offset);
 }
 
-/** The next multiple of eight, where every record begins, so that no header straddles two sectors' halves of a word. */
+/**
+ * Rounds up to a multiple of eight. Every record begins at such an offset, so that no word of a header is split across
+ * two sectors.
+ */
 export function align8(bytes: number): number {
   return Math.ceil(bytes / 8) * 8;
 }
 
-/** The same memory as a Buffer. */
+/** A Buffer that shares the memory of `bytes`. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -19,8 +19,8 @@ export interface OutlinedLog {
 }
 
 /**
- * The indices and terms of the log, without the data. That is enough to refuse a write which would make the log
- * unreadable. Methods return null, or a phrase that says what was expected.
+ * The indices and terms of the log, without the data. They are enough to refuse a write that would make the log
+ * unreadable. The methods return null for a valid call, and otherwise a phrase that says what was expected.
  */
 export class LogOutline {
   #hardState: HardState;
@@ -28,7 +28,7 @@ export class LogOutline {
   #last: LogPosition;
   readonly #terms: TermRuns;
 
-  /** Takes over the terms. */
+  /** Takes ownership of `terms`. */
   constructor({ hardState, base, last, terms }: OutlinedLog) {
     this.#hardState = hardState;
     this.#base = base;
@@ -106,7 +106,7 @@ export class LogOutline {
     return null;
   }
 
-  /** The term of an index from the base to the last entry. */
+  /** The term at `index`, which must lie between the base and the last entry. */
   #termAt(index: number): Term {
     if (index === this.#last.index) return this.#last.term;
     const found = index === this.#base.index ? this.#base.term : this.#terms.at(index);

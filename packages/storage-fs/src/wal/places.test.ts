@@ -8,14 +8,14 @@ function fileOf(sequence: number): SegmentFile {
   return { sequence, path: `/wal/${sequence}`, seal: { sequence, salt: 0 }, highest: 0 };
 }
 
-/** Records of one size, one behind the other, in files that hold a few of them each. */
+/** Simulates writing consecutive records of equal size to files that each hold a few records. */
 class Writer {
   readonly places = new Places();
   readonly files: SegmentFile[] = [fileOf(1)];
   readonly #bytes: number;
   readonly #perFile: number;
   #at = 0;
-  /** What the newest record of each index is. */
+  /** The true position of the newest record of each index. */
   readonly truth = new Map<number, { readonly file: SegmentFile; readonly at: number }>();
 
   constructor(bytes: number, perFile: number) {
@@ -35,7 +35,7 @@ class Writer {
     this.#at += this.#bytes;
   }
 
-  /** Where each of these entries is, by the places alone. */
+  /** The position of each entry in the range, computed only from `places`. */
   found(from: number, through: number): Map<number, { file: SegmentFile; at: number }> {
     const found = new Map<number, { file: SegmentFile; at: number }>();
     for (const { file, at, first, last } of this.places.find(from, through))

@@ -1,6 +1,6 @@
 import type { SegmentFile } from './segment-list.ts';
 
-/** One entry's place: in which file, and at which byte its record begins. */
+/** The place of an entry: its file, and the byte at which its record begins. */
 interface Place {
   readonly index: number;
   readonly file: SegmentFile;
@@ -15,9 +15,9 @@ export interface Stretch {
   readonly last: number;
 }
 
-/** The distance between known places, and thus the most that is read in vain to find an entry. */
+/** The distance between indexed places. At most this many bytes must be read and skipped to find an entry. */
 const DISTANCE_BYTES = 64 * 1024;
-/** A small file would otherwise be read from its beginning for each entry. */
+/** The minimum number of places per file. Without it, a small file would be read from its beginning for each entry. */
 const LEAST_PLACES_PER_FILE = 32;
 
 /** How far apart the places in a file of the given size are. */
@@ -26,16 +26,19 @@ export function distanceIn(fileBytes: number): number {
 }
 
 /**
- * A sparse index of where the log's entries are stored. It has a place at least every 64 KiB, and wherever an entry
- * does not directly follow its predecessor. Both indices and places ascend, since an entry that is rewritten is
- * appended.
+ * A sparse index of where the log's entries are stored. It records a place at least every 64 KiB, and wherever an entry
+ * does not directly follow its predecessor. The places ascend both by entry index and by position on the disk, because
+ * a rewritten entry is appended at the end.
  */
 export class Places {
   /** This array is only ever appended to, so a reader can iterate over it safely. */
   #places: Place[] = [];
   #last = 0;
 
-  /** Entry `index` was written at byte `at` of the newest file, and replaces all at and after it. */
+  /**
+   * Records that entry `index` was written at byte `at` of the newest file. It replaces all entries with the same or a
+   * higher index.
+   */
   add(index: number, file: SegmentFile, at: number, distance: number = DISTANCE_BYTES): void {
     const known = this.#places.at(-1);
     const follows = index === this.#last + 1 && known?.file === file;
@@ -59,7 +62,7 @@ export class Places {
   }
 }
 
-/** The position of the last place that is not after the entry `index`; -1 if there is none. */
+/** The array position of the last place whose entry index is at most `index`, or -1 if there is no such place. */
 function lastNotAfter(places: readonly Place[], index: number): number {
   let [low, high] = [-1, places.length - 1];
   while (low < high) {

@@ -112,7 +112,7 @@ describe('reading entries', () => {
     expect(asked() - reopened).toBeLessThanOrEqual(wanted.length * 128 * 1024);
   });
 
-  it('takes no more than 65,536 entries at once, though they have no data', async () => {
+  it('returns at most 65,536 entries at once, even if they have no data', async () => {
     const { logStore } = await load(new SimulatedFileSystem(), { segmentBytes: 16 << 20 });
     await logStore.append(write(...range(1, 70_000).map((index) => entry(index, 1))));
     expect(indicesOf(await read(logStore, 2, 70_000))).toEqual(range(2, 65_537));
@@ -125,7 +125,7 @@ describe('reading entries', () => {
     const found: WeakRef<object>[] = [];
     for (const index of range(1, ENTRIES))
       found.push(new WeakRef((await read(storage.logStore, index, index)) ?? {}));
-    // What a weak reference was made for lives at least until the task ends that made it.
+    // The target of a weak reference stays alive at least until the end of the task that created the reference.
     await new Promise((resolve) => setImmediate(resolve));
     collectGarbage();
     expect(found.filter((entries) => entries.deref() !== undefined).length).toBeLessThan(5);
@@ -146,7 +146,7 @@ describe('reading entries', () => {
     await again.close();
   });
 
-  it('answers while a sync is held', async () => {
+  it('succeeds while a sync is blocked', async () => {
     let holds = false;
     const fileSystem = new SimulatedFileSystem({
       before: (operation) =>
@@ -176,7 +176,7 @@ describe('reading entries', () => {
     );
   });
 
-  it('returns nothing if a compaction removes a segment before it is read', async () => {
+  it('returns null if a compaction removes a segment before that segment is read', async () => {
     const { fileSystem, shut } = watched();
     const { storage } = await manySegments(fileSystem);
     const before = segments(fileSystem).length;
@@ -244,7 +244,7 @@ describe('reading entries that were damaged', () => {
     expect(tried).toBeGreaterThan(40);
   });
 
-  it('does not affect reads of other entries', async () => {
+  it('fails only if the requested range includes the damaged entry', async () => {
     const { fileSystem, storage } = await manySegments();
     const { path, at } = placeOf(fileSystem, 59);
     fileSystem.flipBit(path, at, 0);
@@ -252,7 +252,7 @@ describe('reading entries that were damaged', () => {
     expect((await failureOf(read(storage.logStore, 41, 60))).code).toBe('corrupt_log');
   });
 
-  it('fails if a segment is missing that no compaction removed', async () => {
+  it('fails if a segment is missing although no compaction removed it', async () => {
     const { fileSystem, storage } = await manySegments();
     await fileSystem.remove(segments(fileSystem)[1] ?? '');
     const error = await failureOf(read(storage.logStore, 1, ENTRIES));
@@ -268,7 +268,7 @@ describe('reading entries that were damaged', () => {
     expect(await failureOf(storage.logStore.append(write(entry(ENTRIES + 1, 1))))).toBe(error);
   });
 
-  it('detects at the start the damage in entries that are not loaded into memory', async () => {
+  it('detects damage at startup, even in entries that are not loaded into memory', async () => {
     const { fileSystem, storage } = await manySegments();
     await storage.close();
     const { path, at } = placeOf(fileSystem, 30);
@@ -283,7 +283,7 @@ describe('reading entries that were damaged', () => {
     await close();
   });
 
-  it('is detected on real files too', async () => {
+  it('detects the damage on real files too', async () => {
     const directory = await mkdtemp(join(tmpdir(), 'storage-fs-read-'));
     try {
       const storage = await openStorage({

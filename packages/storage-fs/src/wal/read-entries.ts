@@ -18,15 +18,18 @@ interface Wanted {
   readonly maxBytes: number;
 }
 
-/** The minimum size of a read. The first wanted entry is found within half of it. */
+/**
+ * The minimum size of a read. It is twice the distance between indexed places, so the first wanted entry begins within
+ * the first half of the data that are read.
+ */
 const MIN_WINDOW_BYTES = 128 * 1024;
 const MAX_WINDOW_BYTES = 4 * 1024 * 1024;
 /** Limits the number of entries too, since entries without data do not count towards the byte limit. */
 const MAX_ENTRIES = 65_536;
 
 /**
- * Reads entries from their places. Returns null if one of their files was removed, and fails with `corrupt_log` if they
- * are damaged. `files` are the files that the log has at that time.
+ * Reads the entries at the given places. Returns null if one of their files was removed from the log, and fails with
+ * `corrupt_log` if an entry is damaged. `files` returns the current files of the log.
  */
 export async function readEntries(
   fileSystem: FileSystem,
@@ -58,7 +61,10 @@ export async function readEntries(
   return reading.entries;
 }
 
-/** Each read waits for a turn of the event loop, which is long on a busy leader: many entries are taken in few reads. */
+/**
+ * Each read waits for a turn of the event loop, which takes long on a busy leader. A range of entries is therefore
+ * fetched in a few large reads.
+ */
 function windowBytesFor({ from, through, maxBytes }: Wanted): number {
   if (from === through) return MIN_WINDOW_BYTES;
   return Math.min(Math.max(Math.ceil(maxBytes), MIN_WINDOW_BYTES), MAX_WINDOW_BYTES);
@@ -81,7 +87,7 @@ class Reading {
     return this.#isFull;
   }
 
-  /** Reads the entries of a stretch, as far as they are wanted. */
+  /** Reads the wanted entries of a stretch. */
   async take(reader: SegmentReader, { file, at, first, last }: Stretch): Promise<void> {
     const scan = new SegmentScan(reader, file.seal, { from: at, chain: null });
     let expected = first;

@@ -13,11 +13,14 @@ import {
   type SegmentSeal,
 } from './record.ts';
 
-/** Shorter data is copied next to its header: a system call costs more with many small pieces than the copy does. */
+/**
+ * Data shorter than this are copied next to their header, because passing many small buffers to a system call costs
+ * more than copying them.
+ */
 const COPY_BELOW_BYTES = 4096;
 const BLOCK_BYTES = 256 * 1024;
 
-/** Collects encoded records, in order, as few pieces for one vectored write. */
+/** Collects encoded records in order, and packs them into a few buffers (pieces) for one vectored write. */
 export class RecordBuffer {
   readonly #seal: SegmentSeal;
   #chain: number;
@@ -96,13 +99,13 @@ export class RecordBuffer {
     this.#finish(at, this.#checksum(at, this.#used), 0);
   }
 
-  /** The pieces; they stay as they are until {@link clear}. */
+  /** Returns the pieces. They remain valid until {@link clear} is called. */
   take(): readonly Uint8Array[] {
     this.#closePiece();
     return this.#pieces;
   }
 
-  /** Forgets what was taken and uses its memory again. */
+  /** Discards the pieces, so that their memory can be reused. */
   clear(): void {
     this.#pieces = [];
     this.#used = 0;

@@ -33,12 +33,15 @@ const TYPES: readonly (RecordType | undefined)[] = [
 ];
 const KINDS: readonly EntryKind[] = ['noop', 'command', 'configuration'];
 
-/** What the header of a record says, before its checksum was looked at. */
+/** The fields of a record's header, before the checksum has been verified. */
 export interface RecordFrame {
   readonly type: RecordType;
   readonly kind: EntryKind;
   readonly checksum: number;
-  /** The checksum of the record before this one, or the segment's chain start. */
+  /**
+   * The checksum of the previous record. For the first record of a segment, it is the `chain` value of the segment's
+   * header.
+   */
   readonly previous: number;
   /** The length of the payload, in bytes, without padding. */
   readonly length: number;
@@ -68,12 +71,12 @@ export class EntryRecord implements LogPosition {
     this.#to = to;
   }
 
-  /** Bytes. */
+  /** The length of the entry's data, in bytes. */
   get length(): number {
     return this.#to - this.#from;
   }
 
-  /** The entry, in memory of its own. */
+  /** Returns the entry with a copy of its data. */
   entry(): Entry {
     const data = Buffer.from(this.#source.subarray(this.#from, this.#to));
     return { index: this.index, term: this.term, kind: this.kind, data };
@@ -87,15 +90,18 @@ export type LogRecord =
   | { readonly type: 'compact' | 'reset'; readonly position: LogPosition }
   | { readonly type: 'mark' };
 
-/** What belongs to a segment and goes into each of its records. */
+/** The values that tie each record to its segment. */
 export interface SegmentSeal {
   /** The lower 32 bits of the segment's sequence number. */
   readonly sequence: number;
-  /** The random initial value of every checksum, so that bytes which a client chose cannot pass for a record. */
+  /**
+   * The random initial value of every checksum. It ensures that data which a client has crafted cannot be mistaken for
+   * a record.
+   */
   readonly salt: number;
 }
 
-/** What a record's header holds besides its checksum, which comes last. */
+/** The fields of a record's header, except for the checksum, which is computed last. */
 export interface FrameFields {
   readonly type: RecordType;
   readonly kind?: EntryKind;
@@ -144,7 +150,7 @@ export function readFrame(
   return { type, kind, checksum, previous: source.readUInt32LE(offset + 4), length, durable };
 }
 
-/** Whether the record at `offset`, all of which is in `source`, is as it was written. */
+/** Whether the record at `offset` is intact. `source` must contain the whole record. */
 export function verifyRecord(source: Buffer, offset: number, frame: RecordFrame, seal: SegmentSeal): boolean {
   const end = offset + RECORD_HEADER_BYTES + frame.length;
   if (crc32(source.subarray(offset + 4, end), seal.salt) !== frame.checksum) return false;
@@ -153,7 +159,10 @@ export function verifyRecord(source: Buffer, offset: number, frame: RecordFrame,
   return true;
 }
 
-/** Decodes a verified record; null if it is invalid, which after a correct checksum means a bug in the writer. */
+/**
+ * Decodes a verified record. Returns null if its contents are invalid. Since the checksum was correct, that indicates a
+ * bug in the writer.
+ */
 export function decodeRecord(source: Buffer, offset: number, frame: RecordFrame): LogRecord | null {
   const from = offset + RECORD_HEADER_BYTES;
   switch (frame.type) {

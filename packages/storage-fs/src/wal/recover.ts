@@ -58,7 +58,7 @@ export async function recoverLog(context: WalContext, omitThrough: number): Prom
   }
 }
 
-/** Examines the log. If it is damaged and peers may repair it, examines what remains once the damage is cut off. */
+/** Examines the log. If it is damaged and repair is enabled, cuts off the damaged part and examines the remainder. */
 async function examineForDuty(
   context: WalContext,
   watermark: Watermark,
@@ -103,7 +103,7 @@ async function tidy({ fileSystem, directory, onWarning }: WalContext): Promise<v
       path,
     });
   }
-  // A name that an earlier process saw may not have become durable before that process died.
+  // An earlier process may have died after creating or renaming a file, but before the new name was durable.
   await attempt('sync the directory', directory, () => fileSystem.syncDirectory(directory));
 }
 
@@ -118,8 +118,8 @@ async function repairTail({ fileSystem, onWarning }: WalContext, live: LiveSegme
   const torn = dirtyEnd > scan.end;
   const file = await attempt('open', path, () => fileSystem.open(path, 'write'));
   try {
-    // A mark proves that the records before it are durable, but not that the mark is: its own sync may be the one that
-    // failed.
+    // A mark proves that the records before it are durable, but not that the mark itself is durable, because the sync
+    // of the mark may have failed.
     await rewrite(file, path, Math.max(scan.proven, HEADER_BYTES), scan.end);
     for (let at = scan.end; at < dirtyEnd; at += ZEROS.byteLength) {
       const zeros = ZEROS.subarray(0, Math.min(ZEROS.byteLength, dirtyEnd - at));

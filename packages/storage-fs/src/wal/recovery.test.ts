@@ -10,7 +10,7 @@ import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 const WAL = `${DIRECTORY}/wal`;
 const FIRST = `${WAL}/0000000000000001.wal`;
 
-/** A log of `count` entries of 100 bytes, each synced by itself; the process was killed and marked nothing. */
+/** A log of `count` entries of 100 bytes, each synced separately. The process was killed before it wrote a mark. */
 async function killedAfter(count: number): Promise<SimulatedFileSystem> {
   const fileSystem = new SimulatedFileSystem();
   const { logStore } = await load(fileSystem);
@@ -20,7 +20,7 @@ async function killedAfter(count: number): Promise<SimulatedFileSystem> {
   return fileSystem;
 }
 
-/** The entry records of a segment: where the data of entry `index` begins. */
+/** The offset in a segment at which the data of entry `index` begin. */
 function dataOf(fileSystem: SimulatedFileSystem, index: number, path = FIRST): number {
   const at = Buffer.from(fileSystem.contents(path)).indexOf(Buffer.alloc(100, index));
   if (at < 0) throw new Error(`no entry ${index} in ${path}`);
@@ -35,7 +35,7 @@ function everything(fileSystem: SimulatedFileSystem): string {
 }
 
 async function expectCorrupt(fileSystem: SimulatedFileSystem, message: RegExp): Promise<void> {
-  // The lock file is not part of what must stay as it is.
+  // The lock file is excluded from the files that must remain unchanged.
   const before = everything(fileSystem);
   const error = await failureOf(load(fileSystem));
   expect(error.code).toBe('corrupt_log');
@@ -48,7 +48,7 @@ async function expectCorrupt(fileSystem: SimulatedFileSystem, message: RegExp): 
 describe('recovery of a log', () => {
   it('erases a torn tail, warns, and continues', async () => {
     const fileSystem = await killedAfter(5);
-    // The last entry was not completed: its data lack a bit.
+    // Imitate an incomplete write of the last entry by flipping one bit of its data.
     fileSystem.flipBit(FIRST, dataOf(fileSystem, 5) + 3, 1);
     const opened = await load(fileSystem);
     expect(lastOf(opened.log).index).toBe(4);
@@ -80,13 +80,13 @@ describe('recovery of a log', () => {
     expect(lastOf((await load(fileSystem)).log)).toMatchObject({ index: 2, term: 2 });
   });
 
-  it.each([1, 2, 3])('refuses a log whose entry %i of 4 rotted, and changes nothing', async (index) => {
+  it.each([1, 2, 3])('refuses a log in which entry %i of 4 has a flipped bit, and changes nothing', async (index) => {
     const fileSystem = await killedAfter(4);
     fileSystem.flipBit(FIRST, dataOf(fileSystem, index) + 50, 6);
     await expectCorrupt(fileSystem, /is damaged: the record at byte \d+ proves/);
   });
 
-  it('refuses a log whose last entry rotted after a clean stop', async () => {
+  it('refuses a log whose last entry was corrupted after a clean stop', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     await logStore.append(write(entry(1, 1, new Uint8Array(100).fill(1))));
@@ -95,7 +95,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /is damaged/);
   });
 
-  it('refuses a log whose last entry rotted after it was read once', async () => {
+  it('refuses a log whose last entry was corrupted after an earlier start had loaded it', async () => {
     const fileSystem = await killedAfter(3);
     await load(fileSystem);
     fileSystem.crash();
@@ -103,7 +103,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /is damaged/);
   });
 
-  it('refuses a block of zeros where records were', async () => {
+  it('refuses a log in which records were overwritten with zeros', async () => {
     const fileSystem = await killedAfter(20);
     const bytes = fileSystem.contents(FIRST);
     fileSystem.put(FIRST, bytes.fill(0, 1024, 1536));
@@ -115,7 +115,7 @@ describe('recovery of a log', () => {
     const image = fileSystem.contents(FIRST);
     const other = new SimulatedFileSystem();
     const { logStore } = await load(other, { random: new SeededRandom(99), segmentBytes: 65_536 });
-    // A value that is itself a segment, records and all, in a write that was torn.
+    // A torn write of a value that is itself the image of a segment, with valid records.
     await logStore.append(write(entry(1, 1, Buffer.concat([image, image]))));
     other.flipBit(FIRST, 700, 0);
     other.crash();
@@ -155,7 +155,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms \d+ bytes/);
   });
 
-  it('refuses a log that lost only its newest write, though the process was killed at once', async () => {
+  it('refuses a log that lost only its newest write, even if the process was killed right after that write', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     await logStore.append(write(entry(1, 1)));
@@ -167,7 +167,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms \d+ bytes/);
   });
 
-  it('refuses a log that lost its last vote, though the power was cut', async () => {
+  it('refuses a log that lost its last vote, even after a power failure', async () => {
     const fileSystem = await killedAfter(3);
     const { logStore } = await load(fileSystem);
     await logStore.append({ hardState: hardState(4, 'n2'), entries: [] });
@@ -178,7 +178,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms/);
   });
 
-  it('works with one valid watermark slot, but not without a watermark or with one of a newer format', async () => {
+  it('works with one valid watermark slot, but fails if the watermark is missing or has a newer format', async () => {
     const path = `${WAL}/watermark`;
     const half = await killedAfter(3);
     half.flipBit(path, 20, 0);
@@ -201,7 +201,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /records are missing at the end of the previous segment/);
   });
 
-  it('refuses a segment that was cut short or exchanged', async () => {
+  it('refuses a segment that was truncated, or replaced with another segment', async () => {
     const cut = await killedAfter(3);
     cut.put(FIRST, cut.contents(FIRST).slice(0, 3000));
     await expectCorrupt(cut, /has 3000 bytes, expected 4096/);
@@ -210,7 +210,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(exchanged, /was written as segment 1, expected segment 2/);
   });
 
-  it('refuses a log with a damaged header, an empty file and no file', async () => {
+  it('refuses a log whose only segment has a damaged header, is empty, or is missing', async () => {
     const damaged = await killedAfter(3);
     damaged.flipBit(FIRST, 100, 0);
     await expectCorrupt(damaged, /header .* does not match its checksum/);
@@ -222,7 +222,7 @@ describe('recovery of a log', () => {
     expect((await failureOf(openOn(none))).code).toBe('corrupt_log');
   });
 
-  it('refuses a segment of a newer format, of another cluster and of another node', async () => {
+  it('refuses a segment that has a newer format, or belongs to another cluster or node', async () => {
     const newer = await killedAfter(3);
     const bytes = Buffer.from(newer.contents(FIRST));
     bytes.writeUInt32LE(3, 8);
@@ -256,7 +256,7 @@ describe('recovery of a log', () => {
     expect(fileSystem.files()).not.toContain(`${WAL}/next-0.tmp`);
   });
 
-  it('finishes the removal of segments that a crash interrupted', async () => {
+  it('finishes removing compacted segments if a crash interrupted their removal', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     for (let index = 1; index <= 80; index++)

@@ -12,7 +12,7 @@ function metaAt(index: number) {
   return { ...position(index, 1), id: `s${index}`, configuration: configuration([]) };
 }
 
-/** Forty entries in several segments, of term 1, by a node that voted in term 5 at last. */
+/** A log with forty entries of term 1 in several segments. Its node last voted in term 5. */
 async function worked(): Promise<SimulatedFileSystem> {
   const fileSystem = new SimulatedFileSystem();
   const { logStore, close } = await load(fileSystem);
@@ -80,7 +80,7 @@ describe('a damaged log that peers can repair', () => {
     expect(third.log.hardState).toEqual(hardState(7));
   });
 
-  it('is complete again once it has regained its former last entry', async () => {
+  it('is complete again after it has regained its former last entry', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     const first = await repaired(fileSystem);
@@ -135,7 +135,7 @@ describe('a damaged log that peers can repair', () => {
     expect((await repaired(fileSystem)).log).toMatchObject({ lost: { term: 3, last: null } });
   });
 
-  it('starts over if no part of it is intact, or if its newest segment is gone', async () => {
+  it('starts over if no part is intact, and keeps its intact prefix if the newest segment is missing', async () => {
     const nothing = await worked();
     nothing.flipBit(`${WAL}/0000000000000001.wal`, 100, 0);
     expect(describeLog((await repaired(nothing)).log)).toBe('term 6 vote - base 0:0 entries ');
@@ -184,7 +184,7 @@ describe('a damaged log that peers can repair', () => {
     );
   });
 
-  it('loses nothing where a damaged snapshot was not needed', async () => {
+  it('loses nothing if only a snapshot that it does not need is damaged', async () => {
     const fileSystem = await worked();
     const first = await load(fileSystem);
     await first.snapshotStore.write(metaAt(30), chunksOf(Buffer.from('thirty')));

@@ -16,21 +16,21 @@ import type { EntryRecord, LogRecord } from './record.ts';
 export interface LogBounds {
   readonly base: LogPosition;
   readonly last: LogPosition;
-  /** What is missing at the end; null where nothing is. */
+  /** The entries that were lost from the end of the log. Null if no entries were lost. */
   readonly lost: LostEntries | null;
 }
 
 /**
- * Rebuilds a log from its records, in the order in which they were written. The first segments may be gone, so entries
- * before the first one seen may be missing. {@link finish} allows that only for compacted entries. For entries up to a
- * given index, only the terms are kept. Each method that takes input returns null, or a phrase that says why the input
- * is invalid.
+ * Rebuilds a log from its records, in the order in which they were written. The oldest segments may have been removed,
+ * so the entries before the first replayed entry may be missing. {@link finish} accepts that only if the missing
+ * entries were compacted. For entries up to a given index, only the terms are kept. Each method that takes input
+ * returns null if the input is valid, and otherwise a phrase that says what is wrong.
  */
 export class Replay {
   #hardState: HardState = { term: term(0), votedFor: null };
   #base: LogPosition;
   #last: LogPosition;
-  /** The index of the first entry that was seen, or of the one expected next where there is none. */
+  /** The index of the first replayed entry. If there has been none, it is the index that is expected next. */
   #first: number;
   readonly #terms = new TermRuns();
   readonly #omitThrough: number;
@@ -104,7 +104,7 @@ export class Replay {
     }
   }
 
-  /** Says why a segment whose header holds `bounds` cannot follow. */
+  /** Returns the reason why a segment whose header holds `bounds` cannot come next, or null if it can. */
   follow(bounds: LogBounds): string | null {
     const same = samePosition(bounds.base, this.#base) && samePosition(bounds.last, this.#last);
     if (!same) return 'does not continue the log where the segment before it ends';
@@ -112,7 +112,9 @@ export class Replay {
     return null;
   }
 
-  /** Says why the log is incomplete once all records have been read. */
+  /**
+   * Call this once all records have been read. Returns the reason why the log is incomplete, or null if it is complete.
+   */
   finish(): string | null {
     const needed = this.#base.index + 1;
     if (this.#last.index >= needed && this.#first > needed)

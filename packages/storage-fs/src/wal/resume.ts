@@ -12,9 +12,10 @@ import { laterOf, type Watermark } from './watermark.ts';
 const NOTHING = { index: logIndex(0), term: term(0) };
 
 /**
- * Continues a damaged log after its intact prefix, in a new segment. From then on the log holds less than this node may
- * have acknowledged, and records that ({@link SegmentHeader.lost}). The term is raised, so that no leader of a term in
- * which this node acknowledged or voted can count on it any more. The next leader is elected without this node's vote.
+ * Continues a damaged log after its intact prefix, in a new segment. The log may now lack entries that this node has
+ * acknowledged, and the new segment records this loss ({@link SegmentHeader.lost}). The term is raised, so that the
+ * leaders of earlier terms can no longer rely on this node's acknowledgements or votes. The next leader is elected
+ * without this node's vote.
  */
 export async function resumeLog(
   context: WalContext,

@@ -27,7 +27,10 @@ function run(from: number, to: number, ofTerm: number): Entry[] {
   );
 }
 
-/** A disk to which these writes were made one entry at a time, each in its term, and where the node was stopped then. */
+/**
+ * Creates a disk on which these runs of entries were appended one entry at a time, each with its own term as the
+ * current term. The node was then stopped.
+ */
 async function wrote(...runs: readonly (readonly Entry[])[]): Promise<SimulatedFileSystem> {
   const fileSystem = new SimulatedFileSystem();
   const { logStore, close } = await load(fileSystem);
@@ -147,7 +150,7 @@ describe('the part of a log after the damage', () => {
     expect(salvaged).toBe(undefined);
   });
 
-  it('is never salvaged with wrong contents, whatever is damaged, once or twice', async () => {
+  it('is never salvaged with wrong contents, after one or two rounds of random damage', async () => {
     const found = { saved: 0, gaps: 0, again: 0 };
     for (let seed = 1; seed <= share(150); seed++) {
       const random = new SeededRandom(seed);
@@ -177,7 +180,9 @@ function rot(fileSystem: SimulatedFileSystem, random: SeededRandom): void {
   for (let count = 1 + random.below(4); count > 0; count--) fileSystem.rot({ random, path: '.wal' });
 }
 
-/** Fails unless all that is there, and was saved, is what was there before, and the gaps between are of the terms that they must be. */
+/**
+ * Fails unless all kept and salvaged entries match the original log, and the entries in each gap had the required term.
+ */
 function gapsBetween(log: StoredLog, truth: StoredLog, what: string): number {
   const salvaged = log.salvaged ?? [];
   const held = new Map(truth.entries.map((one) => [Number(one.index), one]));
@@ -193,7 +198,10 @@ function gapsBetween(log: StoredLog, truth: StoredLog, what: string): number {
   return gaps;
 }
 
-/** Appends to a log that was repaired: some of what it lost, or something new in a later term. Returns what it is then. */
+/**
+ * Appends to a repaired log either some of its lost entries, or new entries of a later term. Returns the log that is
+ * expected afterwards.
+ */
 async function goOn(
   fileSystem: SimulatedFileSystem,
   truth: StoredLog,
@@ -211,7 +219,7 @@ async function goOn(
   return isRestored ? truth : { ...truth, entries: [...log.entries, ...added] };
 }
 
-/** A log of a few segments that was cut off and written again now and then, in later terms. */
+/** A random log of a few segments, whose end was occasionally overwritten with entries of later terms. */
 async function randomLog(
   random: SeededRandom,
 ): Promise<{ readonly fileSystem: SimulatedFileSystem; readonly truth: StoredLog }> {

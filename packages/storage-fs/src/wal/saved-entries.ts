@@ -25,10 +25,10 @@ interface GivenUp {
 }
 
 /**
- * Salvages the entries after the damage in a log that continues without its damaged part. The result has every entry
- * that is still readable, up to the old end of the log, with gaps only within one term. It is null if the former
- * contents of the log cannot be determined, or if there are too many entries. `resumed` is the header of the segment
- * that continues the log.
+ * Salvages entries from the discarded part of a damaged log. The result has every entry that is still readable, up to
+ * the former end of the log. It may have gaps, but only between entries of the same term. The result is null if the
+ * former contents of the log cannot be determined, or if there are too many entries. `resumed` is the header of the
+ * segment that continues the log.
  */
 export async function readSavedEntries(
   fileSystem: FileSystem,
@@ -64,7 +64,7 @@ async function filesBehind(
   return [...cutOff.map(({ path }) => ({ path, from: at })), ...aside.map((path) => ({ path, from: 0 }))];
 }
 
-/** Reads one file past all damage, starting at its header if `from` is 0. */
+/** Reads the records of one file, skipping any damaged parts. If `from` is 0, it starts at the file's header. */
 async function follow(track: Track, reader: SegmentReader, from: number): Promise<void> {
   const header = decodeSegmentHeader(await reader.read(0, HEADER_BYTES), reader.path);
   if (from === 0) track.enter(header.chain);
@@ -104,7 +104,7 @@ class Track {
     return this.#entries;
   }
 
-  /** Begins a segment, whose header tells the checksum of the last record before it. */
+  /** Begins a segment. `chain` comes from its header, and is the checksum of the last record before the segment. */
   enter(chain: number): void {
     this.#isCut = chain !== this.#chain;
   }
@@ -140,10 +140,12 @@ class Track {
   }
 
   /**
-   * A gap may be crossed only to an entry of the same term. The leader of that term created both entries and never
-   * withdrew any, so a log that held the later entry also held the earlier one, with only entries of that term between
-   * them (Raft §5.3, §5.4). A rewritten entry must directly follow a known entry, and must not lie before the damage,
-   * where the log continues unchanged.
+   * Whether the given entry may come next. A gap may be crossed only if the entries on both sides have the same term.
+   * The leader of that term created both entries and never withdrew an entry. A log that held the later entry therefore
+   * also held the earlier entry, with only entries of that term between them (Raft §5.3, §5.4).
+   *
+   * A rewritten entry must directly follow a known entry. It must not lie before the damage, because that part of the
+   * log is kept unchanged.
    */
   #leadsTo({ index, term }: LogPosition): boolean {
     if (this.#hasGap) return index > this.#last.index && term === this.#last.term;

@@ -21,7 +21,7 @@ export interface Scan {
   readonly chain: number;
   /** The part of the segment that its records prove to have been durable, in bytes. */
   readonly proven: number;
-  /** Whether the last good record is a mark, which proves all records before it. */
+  /** Whether the last valid record is a mark, which proves that all records before it were durable. */
   readonly marked: boolean;
 }
 
@@ -29,9 +29,9 @@ export interface Scan {
 interface ScanRange {
   /** The start of a record. Default: right after the header. */
   readonly from?: number;
-  /** Default: at the first record that is not good. */
+  /** The offset at which the scan ends. By default, it ends at the first invalid record. */
   readonly until?: number;
-  /** The checksum of the record before; null where it is not known. */
+  /** The checksum of the record before the range. Null if it is unknown. */
   readonly chain: number | null;
 }
 
@@ -79,7 +79,8 @@ export class SegmentScan implements Scan {
    */
   async run(onRecord: (record: LogRecord, at: number) => void): Promise<Scan> {
     for (;;) {
-      // A promise for each record would cost more than all the rest.
+      // Records in memory are processed synchronously, because a promise per record would cost more than all the other
+      // work.
       const missing = this.#takeFromWindow(onRecord);
       if (missing === 0) return this;
       const found = await this.#reader.read(this.#end, missing);
@@ -132,7 +133,10 @@ function corrupt(reader: SegmentReader, at: number, what: string): StorageError 
   return new StorageError('corrupt_log', `${path} is corrupt: the record at byte ${at} ${what}`, { path });
 }
 
-/** The record at `at`, its size, and how much was durable when it was written, in bytes; null where none is good there. */
+/**
+ * Returns the record at `at`, its size, and the number of bytes that were durable when it was written. Returns null if
+ * no valid record begins at that offset.
+ */
 export async function recordAt(
   reader: SegmentReader,
   at: number,
@@ -149,17 +153,17 @@ export async function recordAt(
 
 /** The data after the last valid record of the last segment. */
 export interface Tail {
-  /** Where the last byte that is not zero ends; the end of the records in an untouched tail. */
+  /** The offset after the last non-zero byte. If the tail is blank, this is the end of the records. */
   readonly dirtyEnd: number;
 }
 
 const STEP_BYTES = 256 * 1024;
 
 /**
- * Distinguishes a torn tail from corruption (FAST '18, "Protocol-Aware Recovery", §3.3.1). The invalid record at
- * `scan.end` was acknowledged if any later record was written after a sync that covered it, and each record says how
- * far the last sync before it reached. Records of the same unfinished write prove nothing, because a disk may keep any
- * part of that write.
+ * Distinguishes a torn tail from corruption (FAST '18, "Protocol-Aware Recovery", §3.3.1). Each record states how many
+ * bytes of the segment had been synced when it was written. If a later record shows that a sync covered the invalid
+ * record at `scan.end`, the invalid record was acknowledged, and the log is corrupt. Later records from the same
+ * unfinished write prove nothing, because a disk may keep any part of that write.
  */
 export async function examineTail(reader: SegmentReader, seal: SegmentSeal, scan: Scan): Promise<Tail> {
   let dirtyEnd = scan.end;

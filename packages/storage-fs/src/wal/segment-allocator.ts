@@ -13,11 +13,11 @@ export interface BlankFile {
   readonly bytes: number;
 }
 
-/** How a file is filled. */
+/** Controls how fast a file is filled with zeros. */
 interface Pace {
   isStopped(): boolean;
   isUrgent(): boolean;
-  /** Is awaited between two pieces unless it is urgent. */
+  /** The pause between two pieces of the file. It is skipped if the file is needed urgently. */
   rest(): Promise<void>;
 }
 
@@ -74,7 +74,9 @@ export class SegmentAllocator {
     this.#context = context;
   }
 
-  /** Prepares `count` files of `bytes` bytes in the background. If it is urgent, there are no pauses. */
+  /**
+   * Prepares `count` files of `bytes` bytes in the background. With `isUrgent`, the files are written without pauses.
+   */
   prepare(bytes: number, count: number, isUrgent: boolean): void {
     this.#isUrgent = isUrgent;
     if (isUrgent) this.#hurry();
@@ -86,7 +88,7 @@ export class SegmentAllocator {
     });
   }
 
-  /** A file of at least `bytes` bytes; waits for space where there is none. */
+  /** Returns a blank file of at least `bytes` bytes. If the disk is full, it waits for space. */
   async take(bytes: number): Promise<BlankFile> {
     while (this.#ready.length === 0) {
       this.prepare(bytes, 1, true);
@@ -106,14 +108,14 @@ export class SegmentAllocator {
       await syncParent(fileSystem, path);
     } else {
       const spare = `${directory}/spare-${this.#count++}${TEMPORARY}`;
-      // The segment's contents remain part of the log until the removal of its name is durable.
+      // The segment still belongs to the log until the rename is durable, so it must not be reused earlier.
       await publish(fileSystem, path, spare);
       this.#spares.push(spare);
     }
     this.#context.space.retry();
   }
 
-  /** Stops what is under way and removes what was not taken. */
+  /** Stops preparing files, and removes the prepared files that were not used. */
   async close(): Promise<void> {
     const { fileSystem, space } = this.#context;
     this.#stopped = true;
@@ -136,7 +138,7 @@ export class SegmentAllocator {
       (await this.#reuse(bytes)) ?? (await makeBlank(this.#context, bytes, this.#count++, this.#pace));
     try {
       const made = await space.overcome(directory, make);
-      // What is left behind is removed at the next start.
+      // If discarding the file fails, the next start removes it.
       if (this.#stopped) await discard(fileSystem, made).catch(() => undefined);
       else this.#ready.push(made);
     } catch (cause) {

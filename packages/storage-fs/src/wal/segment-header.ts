@@ -30,13 +30,13 @@ export interface Resumption {
 /** What a segment says about itself and about the log before it. */
 export interface SegmentHeader {
   readonly identity: StorageIdentity;
-  /** Counts the segments of a log from 1. */
+  /** The number of the segment. The first segment of a log has the number 1. */
   readonly sequence: number;
-  /** The size of the file, all of it written and durable before the segment got its name. */
+  /** The size of the file. The whole file was written and synced before the segment got its name. */
   readonly bytes: number;
   /** The initial value of the checksums of this segment's records. */
   readonly salt: number;
-  /** The checksum of the last record before; 0 where there is none. */
+  /** The checksum of the last record before this segment, or 0 if there is no such record. */
   readonly chain: number;
   /** The log's base when the segment was begun. */
   readonly base: LogPosition;
@@ -50,7 +50,7 @@ export interface SegmentHeader {
   readonly lost: LostEntries | null;
 }
 
-/** What marks the records of this segment as its own. */
+/** The values that tie records to this segment. */
 export function sealOf({ sequence, salt }: SegmentHeader): SegmentSeal {
   return { sequence: sequence % 0x1_0000_0000, salt };
 }

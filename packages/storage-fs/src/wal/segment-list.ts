@@ -7,15 +7,18 @@ export interface SegmentFile {
   readonly sequence: number;
   readonly path: string;
   readonly seal: SegmentSeal;
-  /** The highest index of an entry in it that may still count; 0 where none does. */
+  /** The highest index of an entry in this file that may still be part of the log, or 0 if there is no such entry. */
   highest: number;
 }
 
-/** The files of the log, oldest first, and which of them are no longer needed. The last one is live. */
+/**
+ * Lists the files of the log, oldest first, and tracks which files are no longer needed. The last file is the live
+ * segment, to which records are appended.
+ */
 export class SegmentList {
   #files: SegmentFile[] = [];
   readonly #places = new Places();
-  /** The distance between the places in the live file. */
+  /** The distance in bytes between indexed places in the live file. */
   #distance = 0;
 
   get files(): readonly SegmentFile[] {

@@ -3,7 +3,10 @@ import type { FileHandle, FileSystem } from '../file-system/file-system.ts';
 import { withFile } from '../file-system/whole-files.ts';
 
 const WINDOW_BYTES = 1 << 20;
-/** Space in front of the read-ahead data, for the beginning of a record that ends in them. */
+/**
+ * The space reserved in front of the read-ahead data. If a record straddles the window and the read-ahead data, its
+ * first part is copied there.
+ */
 const ROOM_BYTES = 64 * 1024;
 
 /** The read-ahead of the part of the file that follows the window. */
@@ -33,7 +36,7 @@ export class SegmentReader {
   #window: Buffer = Buffer.alloc(0);
   #start = 0;
   #ahead: Ahead | null = null;
-  /** The memory of the window, and the one that is free. */
+  /** The buffer that holds the window, and the spare buffer. */
   #memory: Buffer = Buffer.alloc(0);
   #spare: Buffer = Buffer.alloc(0);
 
@@ -116,7 +119,7 @@ export class SegmentReader {
   }
 }
 
-/** Opens a segment for reading, and closes it in any case. */
+/** Opens a segment for reading and passes it to `use`. The file is closed even if `use` fails. */
 export async function readSegment<Value>(
   fileSystem: FileSystem,
   path: string,

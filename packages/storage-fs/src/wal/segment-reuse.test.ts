@@ -8,7 +8,7 @@ import { SimulatedFileSystem } from '../testing/simulated-file-system.ts';
 
 const ENTRY_BYTES = 300;
 
-/** A disk that counts the segments that were made from nothing. */
+/** A disk that counts the segment files that were newly created instead of reused. */
 function counting(): { fileSystem: SimulatedFileSystem; made: () => number } {
   let made = 0;
   const paths = new Set<string>();

@@ -24,7 +24,9 @@ export interface SegmentEnd {
   readonly marked: boolean;
 }
 
-/** Adds records to one segment: they gather in memory until {@link flush} writes and syncs them as one. */
+/**
+ * Adds records to one segment. The records are buffered in memory until {@link flush} writes and syncs them together.
+ */
 export class SegmentWriter {
   readonly path: string;
   readonly header: SegmentHeader;
@@ -85,8 +87,8 @@ export class SegmentWriter {
   }
 
   /**
-   * Writes a mark, which proves that all earlier records were durable, so that damage to them cannot pass for a torn
-   * tail.
+   * Writes a mark, which proves that all earlier records were durable. Damage to those records can then not be mistaken
+   * for a torn tail.
    */
   async mark(): Promise<void> {
     await this.flush();
@@ -101,7 +103,10 @@ export class SegmentWriter {
   }
 }
 
-/** What a new segment begins with; `bytes` comes from the file it is written to. */
+/**
+ * The initial contents of a new segment. The header's `bytes` field is left out, because it is the size of the blank
+ * file that becomes the segment.
+ */
 export type SegmentStart = Omit<SegmentHeader, 'bytes'> & { readonly hardState: HardState };
 
 /**

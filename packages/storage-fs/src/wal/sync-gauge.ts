@@ -25,7 +25,7 @@ export class SyncGauge {
     return Math.max(this.#averageMs, underWayMs);
   }
 
-  /** Measures one sync; there is one at a time. */
+  /** Measures one sync. Calls must not overlap. */
   async measure(sync: () => Promise<void>): Promise<void> {
     const beganMs = this.#clock.monotonicNow();
     this.#beganMs = beganMs;

@@ -35,7 +35,7 @@ export interface WalContext {
   readonly random: Random;
   readonly clock: Clock;
   readonly segmentBytes: number;
-  /** How many segments are kept ready, full of zeros, before they are needed. */
+  /** How many zero-filled segments are prepared before they are needed. */
   readonly segmentsAhead: number;
   /** Whether every call has a sync of its own. */
   readonly syncEach: boolean;
@@ -48,7 +48,7 @@ export interface WalContext {
 
 /** What is needed to continue a damaged log. */
 export interface LogRepair {
-  /** The index of the newest snapshot that verifies, 0 without any. */
+  /** The index of the newest snapshot that passes verification, or 0 if there is no such snapshot. */
   newestSnapshot(): Promise<number>;
 }
 
@@ -64,17 +64,17 @@ export interface WalState extends LogBounds {
 const RETRY_MS = 1000;
 
 /**
- * A write that runs out of space can be repeated, because it changed only bytes that it will write again. A sync cannot
- * be repeated, and its failure has a different code.
+ * Whether a call failed because the disk is full. Such a write can be repeated safely, because it changed only bytes
+ * that it will write again. A failed sync must not be repeated, and has a different error code.
  */
 function isOutOfSpace(error: unknown): boolean {
   return error instanceof StorageError && error.code === 'disk_full';
 }
 
-/** No hard state is longer: a term, and a node id of 63 bytes. */
+/** The maximum size of a hard state record, which holds a term and a node id of up to 63 bytes. */
 const HARD_STATE_BYTES = recordBytes(8 + 63);
 
-/** The files of the log as one sequence of records. What is added is durable after the next {@link flush}. */
+/** Treats the files of the log as one sequence of records. Added records are durable after the next {@link flush}. */
 export class Wal {
   readonly #context: WalContext;
   readonly #space: Shortage;
@@ -84,7 +84,7 @@ export class Wal {
   readonly #watermark: WatermarkFile;
   #live: SegmentWriter;
   #hardState: HardState;
-  /** Whether the watermark lacks {@link #hardState}. */
+  /** Whether {@link #hardState} has yet to be recorded in the watermark. */
   #voted = false;
   #base: LogPosition;
   #last: LogPosition;
@@ -177,9 +177,9 @@ export class Wal {
   }
 
   /**
-   * Reads the entries from `from` through `through`, which must be durable, until their data exceed `maxBytes`. It
-   * returns the entries that are in the log now, whatever is added meanwhile, or null if a compaction removes them
-   * meanwhile.
+   * Reads the entries from index `from` to index `through`, which must be durable, until their data exceed `maxBytes`.
+   * It returns the entries as they are at the time of the call, even if later writes replace them. It returns null if a
+   * compaction removes them during the read.
    */
   read(from: number, through: number, maxBytes: number): Promise<readonly Entry[] | null> {
     const files = (): readonly SegmentFile[] => this.#segments.files;
@@ -187,7 +187,7 @@ export class Wal {
     return readEntries(this.#context.fileSystem, files, stretches, { from, through, maxBytes });
   }
 
-  /** Reads the whole log again and tells what is wrong with it; see {@link scrubLog}. */
+  /** Reads the whole log again, and yields the problems that it finds; see {@link scrubLog}. */
   scrub(): AsyncGenerator<StorageError, void, undefined> {
     const { fileSystem, identity } = this.#context;
     const files = (): readonly SegmentFile[] => this.#segments.files;
@@ -229,8 +229,8 @@ export class Wal {
   }
 
   /**
-   * One of the segments to keep ready is requested only once the current segment is half full, and becomes urgent in
-   * its last quarter.
+   * Prepares upcoming segments. The last of the `segmentsAhead` files is requested only once the current segment is
+   * half full. The request becomes urgent when the current segment is three quarters full.
    */
   #prepare(): void {
     const { segmentBytes, segmentsAhead } = this.#context;
@@ -249,7 +249,7 @@ export class Wal {
     this.#live.addPosition(type, position);
   }
 
-  /** Makes durable what was added to a segment. */
+  /** Makes the records that were added to a segment durable. */
   async #sync(segment: SegmentWriter): Promise<void> {
     if (segment.used === segment.durable) return;
     await this.#write(() => this.#syncs.measure(() => segment.flush()));

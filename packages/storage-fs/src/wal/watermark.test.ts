@@ -17,7 +17,7 @@ it('the watermark closes its file only after a background write has finished', a
   expect(done).toEqual(['write', 'close']);
 });
 
-it('the watermark writes the newest position that arrived during a write, since the log may stay idle afterwards', async () => {
+it('the watermark also writes the newest position that arrived during a write, because no later call may come', async () => {
   const written: (readonly [at: number, durable: number])[] = [];
   const file = {
     write: ([slot]: readonly Buffer[], at: number) =>

@@ -12,8 +12,8 @@ import { readUint53, writeUint53 } from './numbers.ts';
 export const WATERMARK_NAME = 'watermark';
 
 /**
- * A record, kept outside the log, of how far the log is durable. A log that ends before the watermark was truncated or
- * damaged, which distinguishes it from a log with a torn tail (FAST '18, "Protocol-Aware Recovery", §3.3.1).
+ * A record, kept outside the log, of how far the log is durable. If the log ends before the watermark, it was truncated
+ * or damaged. This is how such damage is distinguished from a torn tail (FAST '18, "Protocol-Aware Recovery", §3.3.1).
  */
 export interface Watermark {
   /** The last segment. */
@@ -38,7 +38,7 @@ interface Slot {
 }
 
 function encodeSlot({ generation, watermark }: Slot, salt: number): Buffer {
-  // Allocated from Node's buffer pool, because every sync needs one.
+  // The buffer comes from Node's pool, because a slot is encoded for every sync.
   const bytes = Buffer.allocUnsafe(SLOT_BYTES).fill(0);
   bytes.set(MAGIC);
   bytes.writeUInt32LE(FORMAT, 8);
@@ -53,7 +53,7 @@ function encodeSlot({ generation, watermark }: Slot, salt: number): Buffer {
   return bytes;
 }
 
-/** Checksums begin with the identity, so that another node's file does not pass for ours. */
+/** Checksums are seeded with the identity, so that another node's watermark file cannot be mistaken for this node's. */
 function saltOf({ clusterId, nodeId }: StorageIdentity): number {
   return crc32(`${clusterId}\n${nodeId}`);
 }
@@ -75,7 +75,7 @@ function decodeSlot(bytes: Buffer, identity: StorageIdentity): Slot | null {
   };
 }
 
-/** The file with both slots, at a generation and the one after it. */
+/** Encodes the whole file. One slot has the given generation, and the other slot has the next generation. */
 function encodeFile(generation: number, watermark: Watermark, salt: number): Buffer {
   const bytes = Buffer.alloc(SLOT_DISTANCE + SLOT_BYTES);
   for (const next of [generation, generation + 1])
@@ -93,7 +93,10 @@ export async function createWatermark(
   await replaceFile(fileSystem, `${directory}/${WATERMARK_NAME}`, encodeFile(0, watermark, saltOf(identity)));
 }
 
-/** The newest watermark that can be read. One slot may have been torn, or damaged; not both. */
+/**
+ * Returns the newest readable watermark. One torn or damaged slot is tolerated, but the call fails if both slots are
+ * damaged.
+ */
 export async function readWatermark(
   fileSystem: FileSystem,
   directory: string,
@@ -114,14 +117,16 @@ export async function readWatermark(
   });
 }
 
-/** The format that a slot claims; infinite if it is not a slot at all. */
+/** The format number in a slot, or `Infinity` if the bytes are not a slot at all. */
 function formatOf(slot: Buffer): number {
   return slot.byteLength === SLOT_BYTES && slot.subarray(0, 8).equals(MAGIC)
     ? slot.readUInt32LE(8)
     : Infinity;
 }
 
-/** Keeps the watermark of an open log. Positions may lag behind, terms and votes do not. */
+/**
+ * Maintains the watermark of an open log. The recorded position may lag behind the log, but the term and vote never do.
+ */
 export class WatermarkFile {
   readonly #file: FileHandle;
   readonly #path: string;
@@ -149,7 +154,7 @@ export class WatermarkFile {
     return new WatermarkFile(file, path, identity, generation);
   }
 
-  /** Makes a watermark durable, in both slots: a vote must not be lost with one of them. */
+  /** Makes a watermark durable. It is written to both slots, so that damage to one slot cannot lose a vote. */
   async record(watermark: Watermark): Promise<void> {
     await this.#noting;
     const bytes = encodeFile(this.#generation + 1, watermark, this.#salt);
@@ -163,8 +168,8 @@ export class WatermarkFile {
 
   /**
    * Writes a watermark without a sync, so that it does not delay the log. It survives a crash of the process, and most
-   * likely one of the machine. Of the watermarks that arrive during a write, only the newest is written next. Only the
-   * position may have changed.
+   * likely a crash of the machine too. If several watermarks arrive during a write, only the newest is written next.
+   * The watermark may differ from the previous one only in its position, not in its term or vote.
    */
   note(watermark: Watermark): Promise<void> {
     this.#unwritten = watermark;
@@ -178,7 +183,8 @@ export class WatermarkFile {
         const slot = encodeSlot({ generation, watermark: this.#unwritten }, this.#salt);
         this.#unwritten = null;
         await attempt('write', this.#path, () => this.#file.write([slot], (generation % 2) * SLOT_DISTANCE));
-        // After a failed write, only the other slot is valid, so the next write must not go there.
+        // Advance only after a successful write. After a failed write, only the other slot is valid, so the next write
+        // must use the same slot again.
         this.#generation = generation;
       }
     } finally {

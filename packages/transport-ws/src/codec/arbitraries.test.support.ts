@@ -3,7 +3,7 @@ import fc from 'fast-check';
 
 const NUMBERS_WORTH_A_LOOK = [0, 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER];
 
-/** Whole numbers below 2^53, often where a word ends. */
+/** Whole numbers below 2^53, biased towards the boundaries of machine words. */
 export const u53: fc.Arbitrary<number> = fc.oneof(
   fc.maxSafeNat(),
   fc.constantFrom(...NUMBERS_WORTH_A_LOOK),

@@ -9,8 +9,8 @@ export function badFrame(message: string, cause?: unknown): TransportError {
 }
 
 /**
- * Writes big-endian numbers and bytes into a buffer of a size known beforehand. Most messages are a few numbers: a
- * `DataView` over them would cost more than what is written.
+ * Writes big-endian numbers and bytes into a buffer whose size is known in advance. It uses no `DataView`, because most
+ * messages hold only a few numbers, and creating the view would cost more than writing them.
  */
 export class ByteWriter {
   readonly bytes: Uint8Array;
@@ -35,7 +35,7 @@ export class ByteWriter {
     this.#offset = offset + 4;
   }
 
-  /** A whole number below 2^53, in 8 bytes; exact, without BigInt. */
+  /** Writes a whole number below 2^53 exactly, as 8 bytes, without using BigInt. */
   u53(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0)
       throw new RangeError(`not a whole number below 2^53: ${value}`);
@@ -56,7 +56,7 @@ export class ByteWriter {
   }
 }
 
-/** Reads what {@link ByteWriter} wrote. Every fault of the input is a `bad_frame`. */
+/** Reads the data that {@link ByteWriter} wrote. Any malformed input fails with `bad_frame`. */
 export class ByteReader {
   readonly #bytes: Uint8Array;
   readonly #end: number;

@@ -6,8 +6,8 @@ import { badFrame } from './bytes.ts';
 export const CHECKSUM_BYTES = 4;
 
 /**
- * Short frames share a slab, because allocating would cost more than encoding them. A queued frame keeps at most one
- * slab alive.
+ * Frames up to this size share a slab of memory, because a separate allocation would cost more than encoding them. A
+ * queued frame keeps at most one slab alive.
  */
 const SHARED_UP_TO_BYTES = 1_024;
 const SLAB_BYTES = 16 * 1_024;

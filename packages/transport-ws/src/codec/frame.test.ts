@@ -53,7 +53,7 @@ describe('frames', () => {
     expect([kind, ...body]).toEqual(['chunk', 7, 8, 9]);
   });
 
-  it('answer garbage with bad_frame', () => {
+  it('fail only with bad_frame when they consist of random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expectBadFrame(() => openFrame(bytes));
@@ -64,7 +64,7 @@ describe('frames', () => {
     );
   });
 
-  it('refuse a batch as a whole when one message is cut short', () => {
+  it('are refused as a whole when one of their messages is truncated', () => {
     fc.assert(
       fc.property(
         fc.array(message, { minLength: 1, maxLength: 4 }),
@@ -77,7 +77,7 @@ describe('frames', () => {
     );
   });
 
-  it('hold a limited number of messages, entries and commands in all', () => {
+  it('hold a limited total number of messages, entries and commands', () => {
     const commands = Array.from({ length: MAX_ITEMS_PER_FRAME / 2 }, () => new Uint8Array(0));
     const half: Message = { type: 'propose-request', term: term(1), incarnation: 1, id: 1, commands };
     expect(decodeMessages(openFrame(encodeMessages([half])).body)).toHaveLength(1);
@@ -89,11 +89,11 @@ describe('frames', () => {
     expect(decodeMessages(openFrame(encodeMessages(many.slice(1))).body)).toHaveLength(MAX_ITEMS_PER_FRAME);
   });
 
-  it.each([[[]], [[0x00]], [[0xff, 1]]])('refuse an unknown kind: %j', (bytes) => {
+  it.each([[[]], [[0x00]], [[0xff, 1]]])('are refused if their kind is unknown: %j', (bytes) => {
     expect(() => openFrame(new Uint8Array(bytes))).toThrow('unknown kind of frame');
   });
 
-  it('refuse a messages frame without messages', () => {
+  it('of the kind "messages" are refused if they hold no message', () => {
     const kind: FrameKind = 'messages';
     expect(() => decodeMessages(openFrame(buildFrame(kind, new Uint8Array(0))).body)).toThrow(TransportError);
   });

@@ -4,7 +4,10 @@ import { badFrame, ByteReader, ByteWriter } from './bytes.ts';
 import { finishFrame, frameMemory } from './checksum.ts';
 import { encodedMessageSize, itemsOf, MAX_ITEMS_PER_FRAME, readMessage, writeMessage } from './message.ts';
 
-/** The version of everything that two nodes say to each other, apart from single messages, which carry their own. */
+/**
+ * The version of the protocol between two nodes. It does not cover the format of individual messages, which carry their
+ * own version.
+ */
 export const PROTOCOL_VERSION = 2;
 
 /** The first byte of every WebSocket frame. */
@@ -36,7 +39,7 @@ export const PER_MESSAGE_BYTES = 4;
 /** The bytes that {@link encodeMessages} adds for the frame. */
 export const PER_FRAME_BYTES = 1;
 
-/** What kind of frame this is, and a view of what it holds. */
+/** Returns the kind of a frame, and a view of its body. */
 export function openFrame(frame: Uint8Array): { readonly kind: FrameKind; readonly body: Uint8Array } {
   const number = frame[0];
   const kind = number === undefined ? undefined : KIND.get(number);
@@ -44,7 +47,7 @@ export function openFrame(frame: Uint8Array): { readonly kind: FrameKind; readon
   return { kind, body: new Uint8Array(frame.buffer, frame.byteOffset + 1, frame.byteLength - 1) };
 }
 
-/** A frame of any kind around a body. */
+/** Builds a frame of the given kind from a body. */
 export function buildFrame(kind: FrameKind, body: Uint8Array): Uint8Array {
   const frame = frameMemory(1 + body.byteLength);
   frame[0] = FRAME[kind];
@@ -65,7 +68,10 @@ export function encodeMessages(messages: readonly Message[]): Uint8Array {
   return finishFrame(writer.finish());
 }
 
-/** The messages in the body of a frame; payloads are views. Fails as a whole with `bad_frame` when any of them is wrong. */
+/**
+ * Decodes the messages in the body of a frame. Their payloads are views of `body`. If any message is malformed, the
+ * whole call fails with `bad_frame`.
+ */
 export function decodeMessages(body: Uint8Array): readonly Message[] {
   const reader = new ByteReader(body);
   const messages: Message[] = [];
@@ -86,7 +92,7 @@ export function buildNumberFrame(kind: 'accepted' | 'credit' | 'end', value: num
   return finishFrame(writer.finish());
 }
 
-/** Reads the body of {@link buildNumberFrame}. */
+/** Reads the body of a frame that {@link buildNumberFrame} built. */
 export function readNumberBody(body: Uint8Array): number {
   const reader = new ByteReader(body);
   const value = reader.u53();

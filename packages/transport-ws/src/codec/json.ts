@@ -18,7 +18,7 @@ export function buildJsonFrame(kind: FrameKind, fields: Fields): Uint8Array {
   return buildFrame(kind, encoder.encode(JSON.stringify(fields)));
 }
 
-/** Reads a JSON object. Every fault is a `bad_frame` that names `what` was being read. */
+/** Reads a JSON object. Invalid input fails with `bad_frame`, and the error message begins with `what`. */
 export function readJsonBody(what: string, body: Uint8Array, maxBytes: number): Fields {
   const value = readJsonValue(what, body, maxBytes, 'a JSON object');
   if (!isFields(value)) throw badFrame(`${what}: expected a JSON object`);

@@ -13,7 +13,7 @@ import {
   MESSAGE_VERSION,
 } from './message.ts';
 
-/** Either a message or the one kind of error there may be; anything else fails the test. */
+/** Returns the decoded message, or null after a `bad_frame` error. Any other error fails the test. */
 function decodeOrBadFrame(bytes: Uint8Array): Message | null {
   try {
     return decodeMessage(bytes);
@@ -23,7 +23,7 @@ function decodeOrBadFrame(bytes: Uint8Array): Message | null {
   }
 }
 
-/** What a decoder accepts it must have understood: encoding it again gives the same bytes. */
+/** If the decoder accepts the bytes, encoding the decoded message must give the same bytes again. */
 function expectUnderstood(bytes: Uint8Array): void {
   const decoded = decodeOrBadFrame(bytes);
   if (decoded !== null) expect(Buffer.from(encodeMessage(decoded)).equals(bytes)).toBe(true);
@@ -148,7 +148,7 @@ describe('encodeMessage and decodeMessage', () => {
     expect(decodeMessage(fromHex(hex))).toEqual(expected);
   });
 
-  it('are inverse to each other, and the size is known beforehand', () => {
+  it('are inverses of each other, and encodedMessageSize predicts the size', () => {
     fc.assert(
       fc.property(message, (original) => {
         const bytes = encodeMessage(original);
@@ -159,7 +159,7 @@ describe('encodeMessage and decodeMessage', () => {
     );
   });
 
-  it('give payloads as views of the frame', () => {
+  it('return payloads as views of the frame', () => {
     const bytes = fromHex(GOLDEN[4]?.[0] ?? '');
     const { entries } = decodeMessage(bytes) as AppendRequest;
     expect(entries.map(({ data }) => data.buffer === bytes.buffer)).toEqual([true, true, true]);
@@ -167,18 +167,18 @@ describe('encodeMessage and decodeMessage', () => {
 });
 
 describe('decodeMessage', () => {
-  it('answers random bytes with a message or bad_frame', () => {
+  it('returns a message or fails with bad_frame when it is given random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 0, max: 16 }), (bytes, type) => {
         expectUnderstood(bytes);
-        // Most random bytes fail at the first two; these get further.
+        // Most random inputs already fail on the version or the type, so also try them with a valid prefix.
         expectUnderstood(new Uint8Array([MESSAGE_VERSION, type, ...bytes]));
       }),
       { numRuns: 3_000 },
     );
   });
 
-  it('answers flipped bits with a message or bad_frame', () => {
+  it('returns a message or fails with bad_frame when bits are flipped', () => {
     fc.assert(
       fc.property(message, fc.array(fc.nat(), { minLength: 1, maxLength: 4 }), (original, flips) => {
         const bytes = encodeMessage(original);
@@ -192,7 +192,7 @@ describe('decodeMessage', () => {
     );
   });
 
-  it('refuses every truncation and every excess', () => {
+  it('refuses a message that is truncated or has trailing bytes', () => {
     fc.assert(
       fc.property(
         message,

@@ -6,8 +6,9 @@ import { badFrame, ByteReader, ByteWriter } from './bytes.ts';
 export const MESSAGE_VERSION = 2;
 
 /**
- * The most messages, entries and commands that one frame may hold. Each becomes an object many times the size of its
- * smallest encoding, so that a limit on bytes alone would let a frame of 16 MiB take half a gigabyte.
+ * The maximum number of messages, entries and commands in one frame. Each item is decoded into an object that is many
+ * times larger than its smallest encoding. With a limit on bytes alone, a frame of 16 MiB could therefore use half a
+ * gigabyte of memory.
  */
 export const MAX_ITEMS_PER_FRAME = 262_144;
 
@@ -40,12 +41,15 @@ const HEAD_BYTES = 2 + 8;
 const POSITION_BYTES = 16;
 /** The size of a request's id: the incarnation of its sender, and a number. */
 const NAME_BYTES = 16;
-/** The length of a command. */
+/** The size of the length field that precedes a command. */
 const COMMAND_HEAD_BYTES = 4;
-/** Kind, term and length of an entry; its index follows from its place. */
+/**
+ * The size of an entry's kind, term and length fields. The index is not encoded, because it follows from the entry's
+ * position in the message.
+ */
 const ENTRY_HEAD_BYTES = 1 + 8 + 4;
 
-/** What a message counts towards {@link MAX_ITEMS_PER_FRAME}. */
+/** The number of items that a message counts as, for the limit {@link MAX_ITEMS_PER_FRAME}. */
 export function itemsOf(message: Message): number {
   if ('entries' in message) return 1 + message.entries.length;
   return message.type === 'propose-request' ? 1 + message.commands.length : 1;
@@ -105,14 +109,14 @@ export function encodeMessage(message: Message): Uint8Array {
 }
 
 /**
- * Decodes one message of at most `maxItems`. Payloads are views of `bytes`. Fails with a `TransportError` of code
- * `bad_frame`, and in no other way.
+ * Decodes one message that counts as at most `maxItems` items. Payloads are views of `bytes`. The only error that it
+ * throws is a `TransportError` with the code `bad_frame`.
  */
 export function decodeMessage(bytes: Uint8Array, maxItems: number = MAX_ITEMS_PER_FRAME): Message {
   return readMessage(new ByteReader(bytes), maxItems);
 }
 
-/** @internal Reads all that a reader has, as {@link decodeMessage} does. */
+/** @internal Like {@link decodeMessage}, but reads the remaining bytes of `reader`. */
 export function readMessage(reader: ByteReader, maxItems: number): Message {
   if (maxItems < 1) throw badFrame(`expected at most ${MAX_ITEMS_PER_FRAME} messages, entries and commands`);
   const version = reader.u8();
@@ -126,7 +130,7 @@ export function readMessage(reader: ByteReader, maxItems: number): Message {
   return message;
 }
 
-/** @internal Writes what {@link encodeMessage} gives. */
+/** @internal Like {@link encodeMessage}, but writes to `writer`. */
 export function writeMessage(writer: ByteWriter, message: Message): void {
   writer.u8(MESSAGE_VERSION);
   writer.u8(TYPE_NUMBER[message.type]);

@@ -87,7 +87,7 @@ describe.each([
     };
   }
 
-  /** Both are there and dial each other; `dialler` alone does where `acceptor` is not to. */
+  /** Starts both nodes, which dial each other. If `isMutual` is false, only `a` dials. */
   async function meet(a: TestNode, b: TestNode, isMutual = true): Promise<void> {
     await b.transport.start(handler(b));
     a.transport.setPeer(B, formatAddress(b.transport.address()));
@@ -101,7 +101,7 @@ describe.each([
     b.transport.send(A, HEARTBEAT);
   };
 
-  it('shows both sides the facts of the other before anything else passes', async () => {
+  it('shows each side the facts of the other side before any message is delivered', async () => {
     const [a, b] = [create(A), create(B)];
     await meet(a, b, false);
     await until('a message', () => {
@@ -111,7 +111,7 @@ describe.each([
     expect([a.judged, b.judged]).toEqual([[[B, { id: 'b' }]], [[A, { id: 'a' }]]]);
     await a.transport.sendSnapshot(B, OFFER, noChunks);
     expect([a.judged.length, b.judged.length]).toEqual([2, 2]);
-    // B was not told where A is.
+    // B warns because it was not given the address of A.
     expect([a.warnings, b.warnings]).toMatchObject([[], [{ code: 'unreachable', peer: A }]]);
   });
 
@@ -120,7 +120,7 @@ describe.each([
     ['who dials', OLD],
     ['who is dialled', APART],
     ['who is dialled', OLD],
-  ])('ends when the node %s objects: %j', async (who, objection) => {
+  ])('fails when the node %s objects: %j', async (who, objection) => {
     const [a, b] = [create(A), create(B)];
     const [judge, judged] = who === 'who dials' ? [a, b] : [b, a];
     judge.verdict = objection;
@@ -136,13 +136,13 @@ describe.each([
     );
     expect([a.heard, b.heard, judge.objections]).toEqual([[], [], []]);
     expect(judge.transport.peerFacts(judge === a ? B : A)).toBeUndefined();
-    // Each attempt fails alike, which is said once.
+    // Every attempt fails in the same way, and the warning is raised only once.
     const { code, message } = objection;
     expect(judge.warnings).toMatchObject([{ code, message, retryable: false, peer: judge === a ? B : A }]);
     expect(a.warnings).toMatchObject([{ code, peer: B }]);
     await expect(a.transport.sendSnapshot(B, OFFER, noChunks)).rejects.toMatchObject({ code, peer: B });
     expect(b.heard).toEqual([]);
-    // It is no verdict for ever.
+    // An objection is not permanent.
     judge.verdict = null;
     await until('a message', () => {
       talk();
@@ -278,5 +278,5 @@ const handlerOfNothing: TransportHandler = {
 };
 
 async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
-  // Nothing.
+  // Intentionally empty.
 }

@@ -8,9 +8,9 @@ import type { Connection, Farewell } from './connection.ts';
 export type Admission = Pick<PeerHooks, 'judge' | 'onObjection'>;
 
 /**
- * Call once both sides of `connection` are authenticated. Lets the program judge `peer`, and ends the connection if the
- * program objects. In either case, an objection from the peer is reported. Returns the reason for which the connection
- * ends.
+ * Call this once both sides of `connection` are authenticated. It lets the program judge `peer`, and ends the
+ * connection if the program objects. An objection from the peer is reported whether or not the program objects. Returns
+ * the error with which the connection ends, or null if the peer is admitted.
  */
 export function admit(
   connection: Connection,
@@ -28,7 +28,10 @@ export function admit(
   return reason;
 }
 
-/** A judge that throws admits no peer, and does not claim that the peer is outdated or of another cluster. */
+/**
+ * If `judge` throws, the peer is refused, but the error does not claim that the peer is outdated or belongs to another
+ * cluster.
+ */
 function verdictOf(judge: Admission['judge'], peer: NodeId, facts: PeerFacts): TransportError | null {
   try {
     const objection = judge(peer, facts);

@@ -13,7 +13,7 @@ const OFFER = {
   meta: { index: logIndex(1), term: term(1), id: 's1', configuration: configuration([A, B]) },
 };
 
-/** What the proxy looks for, to alter the byte behind it. */
+/** The proxy looks for this marker, and corrupts the byte after it. */
 const MARK = Buffer.from('here:');
 
 let world: SocketWorld;
@@ -23,7 +23,9 @@ let a: WebSocketTransport;
 let heard: Message[];
 let stored: Buffer[];
 
-/** Two nodes, and between them a network that inverts a bit behind the first marks that pass. */
+/**
+ * Starts two nodes with a proxy between them, which flips a bit after each of the first few markers that it forwards.
+ */
 beforeEach(async () => {
   world = new SocketWorld({ clock: turnClock, limits: { minBackoffMs: 5, maxBackoffMs: 20 } });
   [heard, stored, altered] = [[], [], 0];

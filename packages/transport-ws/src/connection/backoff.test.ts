@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { Backoff } from './backoff.ts';
 
 describe('Backoff', () => {
-  it('doubles up to its cap, and randomizes half of each pause', () => {
+  it('doubles the pause up to a maximum, and randomizes half of each pause', () => {
     for (let seed = 0; seed < 200; seed++) {
       const backoff = new Backoff(25, 1_000, new SeededRandom(seed));
       for (const full of [25, 50, 100, 200, 400, 800, 1_000, 1_000]) {

@@ -15,7 +15,7 @@ describe('close codes', () => {
     expect(errorCodeOf(closeCodeOf(code))).toBe(code);
   });
 
-  it('count a breach of the WebSocket protocol as a bad frame, and anything else as a lost connection', () => {
+  it('treat a violation of the WebSocket protocol as a bad frame, and any other code as a lost connection', () => {
     expect([1002, 1009, 1000, 1006, 4999].map(errorCodeOf)).toEqual([
       'bad_frame',
       'bad_frame',
@@ -31,7 +31,7 @@ describe('close codes', () => {
     expect(closeReason(closeReason(broken))).toBe(closeReason(broken));
   });
 
-  it('keep a reason within a control frame without breaking a character', () => {
+  it('truncate a reason to fit a control frame, without splitting a character', () => {
     expect(closeReason('short')).toBe('short');
     for (const filler of ['', 'x', 'xx', 'xxx']) {
       const reason = closeReason(filler + '€'.repeat(100));

@@ -34,7 +34,9 @@ export function errorCodeOf(closeCode: number): TransportErrorCode {
   return ERROR_CODE.get(closeCode) ?? 'unreachable';
 }
 
-/** As much of `reason` as fits into a close frame, exactly as the other side will read and echo it. */
+/**
+ * Truncates `reason` to fit into a close frame. The result is exactly the text that the other side will read and echo.
+ */
 export function closeReason(reason: string): string {
   let bytes = Buffer.from(reason);
   if (bytes.byteLength <= MAX_REASON_BYTES) return bytes.toString();

@@ -11,7 +11,10 @@ import type { Pipe } from './pipe.ts';
 
 const OPEN = 1;
 const BYTES_PER_TICK = 262_144;
-/** A side that only answers pings waits this many intervals for the next one, and then sends its own. */
+/**
+ * The side that normally only answers pings waits this many ping intervals for the next ping, and then sends a ping
+ * itself.
+ */
 const PATIENCE_INTERVALS = 1.5;
 
 /** The handler for a frame that is not expected. */
@@ -26,8 +29,8 @@ export interface Farewell {
 }
 
 /**
- * Wraps one WebSocket. It carries only binary frames, has a single reason for its end, and always ends if the other
- * side falls silent.
+ * Wraps one WebSocket. The connection carries only binary frames, reports a single reason when it ends, and always ends
+ * if the other side falls silent.
  */
 export class Connection implements Pipe {
   onFrame: (frame: Uint8Array) => void = refuseFrame;
@@ -108,17 +111,17 @@ export class Connection implements Pipe {
     return this.#farewell;
   }
 
-  /** Bytes that the socket has not taken yet. */
+  /** The number of bytes that are still queued for sending. */
   get queuedBytes(): number {
     return this.#socket.bufferedAmount;
   }
 
-  /** For how long nothing has arrived. */
+  /** The time since anything last arrived. */
   get silentMs(): number {
     return this.#clock.monotonicNow() - this.#heardAt;
   }
 
-  /** For how long nothing was sent. */
+  /** The time since anything was last sent. */
   get unusedMs(): number {
     return this.#clock.monotonicNow() - this.#sentAt;
   }
@@ -144,8 +147,8 @@ export class Connection implements Pipe {
   }
 
   /**
-   * Like {@link keepAlive}, but sends pings only while none arrive from the other side, since one exchange serves both
-   * sides.
+   * Like {@link keepAlive}, but sends pings only while no pings arrive from the other side. One ping and its pong show
+   * both sides that the connection works.
    */
   keepAlivePassively(): void {
     this.keepAlive();
@@ -162,7 +165,10 @@ export class Connection implements Pipe {
     this.#cancelPing();
   }
 
-  /** Pings again. The last `silentMs` count as silence, but leave at least half an interval for the response. */
+  /**
+   * Resumes pinging. The last `silentMs` are counted as silence, but at least half a ping interval is left for the
+   * response.
+   */
   resumePings(silentMs: number): void {
     if (!this.open || !this.#arePingsSuspended) return;
     const { pingIntervalMs, maxSilentPings } = this.#limits;
@@ -175,8 +181,8 @@ export class Connection implements Pipe {
   }
 
   /**
-   * Counts arriving bytes as a sign of life. On a slow link, one frame may take longer than the timeout of the pings
-   * behind it.
+   * Counts arriving bytes as a sign of life. On a slow link, a single frame may take so long that the pings queued
+   * behind it would time out.
    */
   noteBytes(): void {
     this.#heardAt = this.#clock.monotonicNow();
@@ -191,7 +197,10 @@ export class Connection implements Pipe {
     this.#cancelDeadline = this.#clock.schedule(this.#limits.closeTimeoutMs, () => this.#socket.terminate());
   }
 
-  /** Like {@link fail}, but first sends all queued frames, and waits for that as long as it would tolerate silence. */
+  /**
+   * Like {@link fail}, but first sends all queued frames. It waits for them to be sent for as long as it would tolerate
+   * silence.
+   */
   finish(reason: TransportError): void {
     if (this.#reason !== null) return;
     this.#close(reason);
@@ -231,8 +240,9 @@ export class Connection implements Pipe {
   }
 
   /**
-   * Lets the event loop run after every {@link BYTES_PER_TICK}. Node.js reads megabytes of each socket in one tick, whereas
-   * the disk advances by one call, so a node would take entries faster than it can store them.
+   * Lets the event loop run after every {@link BYTES_PER_TICK} bytes. In one tick, Node.js reads megabytes from each
+   * socket, but completes only one call to the disk. Without this pause, a node would receive entries faster than it
+   * can store them.
    */
   #throttle(bytes: number): void {
     this.#unthrottledBytes += bytes;
@@ -256,7 +266,7 @@ export class Connection implements Pipe {
     });
   }
 
-  /** Sends a ping, whose round trip goes to the observer. */
+  /** Sends a ping, and reports its round-trip time to the observer. */
   ping(): void {
     if (this.#socket.readyState !== OPEN) return;
     this.#pings++;
@@ -272,8 +282,8 @@ export class Connection implements Pipe {
   }
 
   /**
-   * Whether the socket has taken some of the bytes that were queued at the last ping, which shows that the other side
-   * is reading.
+   * Whether the socket has sent some of the bytes that were queued at the last ping, which shows that the other side is
+   * reading.
    */
   #drains(): boolean {
     const before = this.#backlog;
@@ -282,7 +292,10 @@ export class Connection implements Pipe {
     return before.queuedBytes > 0 && this.queuedBytes > 0 && drained > 0;
   }
 
-  /** Ends a silent connection. A close frame would never arrive, and TCP would go on trying for minutes. */
+  /**
+   * Terminates a silent connection without a close handshake. A close frame would never arrive, and TCP would keep
+   * retrying for minutes.
+   */
   abandon(): void {
     const silentMs = this.#limits.maxSilentPings * this.#limits.pingIntervalMs;
     this.#reason ??= new TransportError('unreachable', `${this.remote} has not responded for ${silentMs} ms`);
@@ -304,7 +317,7 @@ export class Connection implements Pipe {
   #closed(closeCode: number, said: string): TransportError {
     this.#cancelPing();
     this.#cancelDeadline();
-    // RFC 6455 §5.5.1: the answer to a close frame repeats it.
+    // RFC 6455 §5.5.1: the answer to a close frame echoes that frame.
     const isEcho =
       this.#reason !== null &&
       closeCodeOf(this.#reason.code) === closeCode &&

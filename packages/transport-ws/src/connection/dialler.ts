@@ -36,15 +36,15 @@ export class Dialler {
     this.#tls = options.tls;
   }
 
-  /** Uses other certificates from now on. */
+  /** Uses the new certificates from now on. */
   renewTls(tls: TransportTls): void {
     this.#tls = tls;
     this.#verified.closeUntrusted(tls);
   }
 
-  /** Begins to connect to a peer; host names are resolved now. `address` has been checked. */
+  /** Begins to connect to a peer, and resolves its host name anew. `address` must already be validated. */
   connect(to: NodeId, address: string, channel: 'messages' | 'snapshot'): Connection {
-    // Only headers come back on a connection that this node opened.
+    // On a connection that this node opened, the peer sends only small frames, which `maxHeaderBytes` limits.
     const socket = this.#open(address, channel, this.#options.limits.maxHeaderBytes + 1);
     return this.#wrap(socket, `${to} at ${address}`);
   }
@@ -71,7 +71,7 @@ export class Dialler {
       try {
         handshake = new DiallerHandshake(me, to, channel, random, limits.maxHeaderBytes);
       } catch (error) {
-        // The program's function for its facts has failed.
+        // The program's `facts` function has thrown an error.
         connection.fail(error as TransportError);
         return;
       }
@@ -93,14 +93,15 @@ export class Dialler {
     const tls = this.#plain.has(address) ? null : this.#tls;
     const scheme = tls === null ? 'ws' : 'wss';
     const options: ClientOptions & Pick<TcpNetConnectOpts, 'autoSelectFamilyAttemptTimeout'> = {
-      // Node.js would give up each address of a host name but the last after 250 ms, too soon for a distant peer.
+      // By default, Node.js moves on to the next address of a host name after 250 ms, which is too soon for a distant
+      // peer.
       autoSelectFamilyAttemptTimeout: Math.ceil(this.#options.limits.handshakeTimeoutMs / 6),
       ...(tls?.client as ClientOptions | undefined),
       perMessageDeflate: false,
       followRedirects: false,
       maxPayload: maxPayload + CHECKSUM_BYTES,
-      // Masking protects proxies from scripts in browsers (RFC 6455 §10.3), of which there are none between peers; ws
-      // skips the work when the mask is zero.
+      // Masking protects proxies from scripts in browsers (RFC 6455 §10.3), so it is pointless between peers. With a
+      // mask of zero, `ws` skips the work.
       generateMask: (mask) => void mask.fill(0),
     };
     const socket = openWebSocket(`${scheme}://${address}${CHANNEL_PATH[channel]}`, options);

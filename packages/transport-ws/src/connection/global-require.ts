@@ -1,8 +1,10 @@
 /*
- * `ws` is CommonJS. In an ES module that esbuild has bundled, it loads Node's modules through a global `require`, and
- * fails without one. This module provides one; its importer imports `ws` next and then removes it. Modules without
- * `await` are evaluated in one go, so no other code sees it.
- * The client has the same module, since neither package may import the other.
+ * `ws` is a CommonJS package. When esbuild has bundled it into an ES module, it loads Node's built-in modules through a
+ * global `require`, and fails if that function is missing. This module defines the global. Its importer must import
+ * `ws` next, and then remove the global. No other code sees the global, because modules without `await` are evaluated
+ * without interruption.
+ *
+ * The client package has a copy of this module, since neither package may import the other.
  */
 import { createRequire, isBuiltin } from 'node:module';
 

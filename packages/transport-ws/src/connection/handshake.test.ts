@@ -34,7 +34,7 @@ function failure(run: () => unknown): TransportErrorCode | 'none' {
   }
 }
 
-/** Plays both sides to the end. */
+/** Runs the handshake on both sides until it completes. */
 function shakeHands(a: DiallerHandshake, b: AcceptorHandshake) {
   const welcome = b.receive(a.greeting()).send as Uint8Array;
   const proof = a.receive(welcome).send as Uint8Array;
@@ -55,7 +55,7 @@ describe('the handshake', () => {
     [true, true],
     [true, false],
     [false, true],
-  ])('agrees on checksums where both sides know them: %s, %s', (atDialler, atAcceptor) => {
+  ])('enables checksums only if both sides support them (dialler: %s, acceptor: %s)', (atDialler, atAcceptor) => {
     const a = dialler(identity(A, { checksums: atDialler }));
     const { atA, atB } = shakeHands(a, acceptor(identity(B, { checksums: atAcceptor })));
     expect([atA?.checksums, atB?.checksums]).toEqual(Array(2).fill(atDialler && atAcceptor));
@@ -71,7 +71,7 @@ describe('the handshake', () => {
     );
   });
 
-  it('keeps to the id that it began with', () => {
+  it('keeps using the node id that it began with, even if the id changes', () => {
     const me = { ...identity(A) };
     const [a, b] = [dialler(me), acceptor()];
     const welcome = b.receive(a.greeting()).send as Uint8Array;
@@ -124,7 +124,7 @@ describe('the handshake', () => {
     expect(failure(run)).toBe(code);
   });
 
-  it('notices another node at the address of the expected one', () => {
+  it('detects that a different node answers at the address of the expected peer', () => {
     const a = dialler();
     const c = dialler(identity(C), A);
     expect(failure(() => a.receive(c.greeting()))).toBe('unknown_node');
@@ -140,7 +140,7 @@ describe('the handshake', () => {
     expect(failure(() => second.receive(proof))).toBe('unauthenticated');
   });
 
-  it("refuses the dialler's own proof as the answer", () => {
+  it("fails if the dialler's own proof is sent back to it as the answer", () => {
     const a = dialler();
     const proof = a.receive(acceptor().receive(a.greeting()).send as Uint8Array).send as Uint8Array;
     expect(failure(() => a.receive(proof))).toBe('unauthenticated');
@@ -154,7 +154,7 @@ describe('the handshake', () => {
       expect(Buffer.from(frame).includes('secret')).toBe(false);
   });
 
-  it('tells another version apart from a broken greeting', () => {
+  it('distinguishes a different protocol version from a malformed greeting', () => {
     const fields = readJsonBody('greeting', openFrame(dialler().greeting()).body, MAX_BYTES);
     const altered = (change: object): Uint8Array => buildJsonFrame('greeting', { ...fields, ...change });
     expect(failure(() => acceptor().receive(altered({ version: 3, cluster: 5 })))).toBe('wrong_version');
@@ -171,7 +171,7 @@ describe('the handshake', () => {
       expect([change, failure(() => acceptor().receive(altered(change)))]).toEqual([change, 'bad_frame']);
   });
 
-  it('answers garbage with a typed error', () => {
+  it('fails with a typed error on garbage input', () => {
     const greeting = dialler().greeting();
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(), (bytes, bit) => {

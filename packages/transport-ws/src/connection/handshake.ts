@@ -19,10 +19,10 @@ export type Channel = 'messages' | 'snapshot' | 'question';
 
 /** What a node says about itself, and the secret with which it authenticates. */
 export interface Identity {
-  /** May change before the node takes part. */
+  /** The id may change before the node starts. */
   id: NodeId;
   readonly clusterId: string;
-  /** Empty when the cluster has none. */
+  /** Empty if the cluster has no secret. */
   readonly secret: Uint8Array;
   /** If this is a function, it is called for each handshake. No facts are sent on a connection for a question. */
   readonly facts: PeerFacts | (() => PeerFacts);
@@ -31,25 +31,31 @@ export interface Identity {
    * greetings of others.
    */
   readonly checksums?: boolean;
-  /** Its limits for silence, if it knows the control frames `notice`, `keepalive` and `redial`. Releases up to 0.4.0 do not. */
+  /**
+   * The node's limits for silence on a connection. It is set only if the node supports the control frames `notice`,
+   * `keepalive` and `redial`, which releases up to 0.4.0 do not.
+   */
   readonly control?: string;
 }
 
-/** A proven introduction. */
+/** The result of a handshake in which the other side has authenticated itself. */
 export interface Introduction {
   readonly from: NodeId;
   readonly channel: Channel;
   readonly facts: PeerFacts;
   /** Whether both sides support checksums, and so append one to every frame from here on. */
   readonly checksums: boolean;
-  /** Whether control frames are used. Each side then watches the other's connection, so their limits must be equal. */
+  /**
+   * Whether control frames are used. Each side then monitors the connection that the other side dialled, so both sides
+   * must have the same limits for silence.
+   */
   readonly control: boolean;
 }
 
 interface Greeting {
   readonly cluster: string;
   readonly from: NodeId;
-  /** Null when a node asks a question: it knows only an address. */
+  /** Null if the node dials to ask a question, because it then knows only an address. */
   readonly to: NodeId | null;
   readonly channel: string;
   readonly facts: PeerFacts;
@@ -82,7 +88,7 @@ export class DiallerHandshake {
   readonly #mine: Uint8Array;
   #theirs: { readonly frame: Uint8Array; readonly greeting: Greeting } | null = null;
 
-  /** `to` is null where any node that answers will do. */
+  /** `to` is null if any node at the address is acceptable. */
   constructor(me: Identity, to: NodeId | null, channel: Channel, random: Random, maxBytes: number) {
     // Copied, because the node may change its id during the handshake.
     this.#me = { ...me };
@@ -174,7 +180,7 @@ export class AcceptorHandshake {
       throw new TransportError('unknown_node', `${from} expects ${to} here, but this is ${id}`, {
         peer: from,
       });
-    // Any node may ask a question, also this node itself.
+    // Any node may ask a question, including this node itself.
     if (this.#channel !== 'question' && (from === id || !this.#knows(from)))
       throw new TransportError('unknown_node', `${from} is not a peer of ${id}`, { peer: from });
     if (channel !== this.#channel)
@@ -270,7 +276,7 @@ function bodyOf(frame: Uint8Array, expected: FrameKind): Uint8Array {
   return body;
 }
 
-/** The role keeps a proof from being sent back to the node that made it. */
+/** The HMAC includes the role, so that an attacker cannot reflect a proof back to the node that made it. */
 function proofOf(role: Role, { secret }: Identity, dialler: Uint8Array, acceptor: Uint8Array): Uint8Array {
   const hash = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
   return createHmac('sha256', secret).update(role).update(hash(dialler)).update(hash(acceptor)).digest();

@@ -83,7 +83,7 @@ async function dial(path = '/raft/v1/messages', to = node): Promise<WebSocket> {
   return socket;
 }
 
-/** A connection of an attacker who passes as node `a`. */
+/** Opens a connection on which an attacker has completed the handshake as node `a`. */
 async function introduced(channel: Channel, to = node): Promise<WebSocket> {
   const socket = await dial(`/raft/v1/${channel}`, to);
   const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: {} };
@@ -102,13 +102,13 @@ async function introduced(channel: Channel, to = node): Promise<WebSocket> {
   return socket;
 }
 
-/** What an attacker with these credentials begins with. */
+/** The greeting that an attacker with these credentials sends. */
 function greetingOf(change: Partial<Identity>, to: NodeId = B): Uint8Array {
   const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: {}, ...change };
   return new DiallerHandshake(me, to, 'messages', systemRandom, 10_000).greeting();
 }
 
-/** A frame around a message in hexadecimal digits. */
+/** Builds a frame from a message that is given in hexadecimal. */
 function frameOf(hex: string): Uint8Array {
   const message = Buffer.from(hex.replaceAll(' ', ''), 'hex');
   const length = Buffer.alloc(4);
@@ -116,7 +116,7 @@ function frameOf(hex: string): Uint8Array {
   return Buffer.concat([Buffer.from([0x10]), length, message]);
 }
 
-/** How the node ends the connection. */
+/** Resolves with the code and reason with which the node closes the connection. */
 function closing(socket: WebSocket): Promise<{ readonly code: number; readonly reason: string }> {
   return new Promise((resolve) => {
     socket.on('close', (code, reason) => resolve({ code, reason: reason.toString() }));
@@ -128,7 +128,7 @@ function warned(code: TransportErrorCode): boolean {
   return world.warnings.some((warning) => warning instanceof TransportError && warning.code === code);
 }
 
-/** The node still serves an honest peer. */
+/** Expects that the node still serves an honest peer. */
 async function expectAlive(): Promise<void> {
   heard.length = 0;
   const honest = await world.start(C, DEAF);
@@ -138,7 +138,10 @@ async function expectAlive(): Promise<void> {
   });
 }
 
-/** As many empty things of `bytes` zeros each as fit in a frame, behind the beginning of a message. */
+/**
+ * Builds a frame whose message begins with `head`, followed by as many empty items as fit. Each item consists of
+ * `bytes` zeros.
+ */
 function crowded(head: string, bytes: number): Uint8Array {
   const start = Buffer.from(head.replaceAll(' ', ''), 'hex');
   const room = FRAME_BYTES - 1 - 4 - start.byteLength - 4;
@@ -148,7 +151,7 @@ function crowded(head: string, bytes: number): Uint8Array {
   return frameOf(Buffer.concat([start, count, things]).toString('hex'));
 }
 
-/** A way to `port` that remembers every byte that passed there. */
+/** A proxy to `port` that records the bytes that pass through it. */
 async function recordTo(port: number): Promise<{
   readonly address: string;
   recorded(): Buffer;
@@ -253,7 +256,7 @@ describe('a listener, before the handshake,', () => {
       'GET /raft/v1/messages HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
         'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n',
     );
-    // A frame header that announces 99,999 masked bytes, and half of them.
+    // Send a frame header that announces 99,999 masked bytes, followed by only half of those bytes.
     socket.write(Buffer.from([0x82, 0xff, 0, 0, 0, 0, 0, 1, 0x86, 0x9f, 0, 0, 0, 0]));
     socket.write(Buffer.alloc(50_000));
     await until('the warning', () => warned('bad_frame'));
@@ -343,7 +346,7 @@ describe('a listener, after the handshake on the message channel,', () => {
     const socket = await introduced('messages');
     const raw = Reflect.get(socket, '_socket') as Socket;
     const frame = encodeMessages([{ ...HEARTBEAT, round: 99 }, HEARTBEAT]);
-    // All of the first message is there, masked with zeros, and a part of the second.
+    // The data are masked with zeros. They hold all of the first message, and part of the second.
     const header = Buffer.from([0x82, 0x80 | frame.byteLength, 0, 0, 0, 0]);
     raw.end(Buffer.concat([header, frame.subarray(0, 30)]));
     await closing(socket);
@@ -442,7 +445,7 @@ describe('a listener, after the handshake on the snapshot channel,', () => {
       begun = true;
       const reading = chunks[Symbol.asyncIterator]();
       try {
-        // It takes so long to store that everything comes before it has.
+        // This handler never finishes storing, so all frames arrive while it is still running.
         for (let next = await reading.next(); next.done !== true; next = await reading.next()) continue;
         await new Promise(() => undefined);
       } catch (error) {
@@ -473,7 +476,7 @@ describe('a listener, after the handshake on the snapshot channel,', () => {
     await expectAlive();
   });
 
-  it('holds a sender to its credit', async () => {
+  it('fails the snapshot if the sender exceeds its credit', async () => {
     let failure: unknown = null;
     onSnapshot = async (_from, _offer, _offset, chunks) => {
       try {
@@ -498,8 +501,8 @@ describe('a listener, after the handshake on the snapshot channel,', () => {
   });
 });
 
-describe('plain HTTP', () => {
-  it('refuses the WebSocket of a web page', async () => {
+describe('the HTTP server of a listener', () => {
+  it('refuses a WebSocket that a web page opens', async () => {
     const url = `ws://127.0.0.1:${node.address().port}/raft/v1/messages`;
     const socket = new WebSocket(url, { origin: 'http://example.com' });
     const outcome = await new Promise((resolve) => socket.on('error', resolve).on('open', resolve));

@@ -30,14 +30,14 @@ export interface ListenerOptions {
   readonly knows: (id: NodeId) => boolean;
   /** Whether peers are accepted yet. Until then, only questions are accepted. */
   readonly takesPeers: () => boolean;
-  /** A peer has proven who it is. Must set the connection's `onFrame`. */
+  /** Called when a peer has authenticated itself. It must set the connection's `onFrame`. */
   readonly onPeer: (connection: Connection, peer: Introduction) => void;
-  /** Null where no questions are answered. */
+  /** Null if this node answers no questions. */
   readonly answer: PeerHooks['answer'] | null;
   readonly onWarning: (error: TransportError) => void;
 }
 
-/** Connections beyond this are not accepted at all, introduced or not. */
+/** The maximum number of connections, whether or not they have completed the handshake. */
 const MAX_CONNECTIONS = 1_024;
 
 /**
@@ -118,7 +118,7 @@ export class Listener {
         ),
       );
       this.#http.once('close', () => reject(new TransportError('closed', 'closed before it could listen')));
-      // Without a host, Node.js binds `::` too, but takes `0.0.0.0` on a kernel without IPv6.
+      // Without a host, Node.js also binds to `::`, but falls back to `0.0.0.0` if the kernel lacks IPv6.
       this.#http.listen(port, host === '::' ? undefined : host, resolve);
     });
     this.#http.removeAllListeners('error');
@@ -133,7 +133,7 @@ export class Listener {
     return this.#http.listening;
   }
 
-  /** Uses other certificates from now on. */
+  /** Uses the new certificates from now on. */
   renewTls(tls: TransportTls): void {
     this.#tls = tls;
     this.#verified.closeUntrusted(tls);
@@ -154,7 +154,7 @@ export class Listener {
     await Promise.all([...this.#connections].map(({ ended }) => ended));
     // Node.js does not close sockets that have not finished their TLS handshake, and would wait for them.
     for (const socket of this.#sockets) socket.destroy();
-    // Bun frees the port, but never calls back once the server has closed a WebSocket.
+    // Bun frees the port, but never calls the `close` callback if the server has ever closed a WebSocket.
     if (process.versions['bun'] === undefined) await closed;
   }
 
@@ -166,7 +166,8 @@ export class Listener {
       refuseUpgrade(socket, 404);
       return;
     }
-    // Browsers name the page that connects, and nodes do not. Any page could otherwise reach a node on loopback.
+    // Browsers send an `Origin` header, and nodes do not. Without this check, any web page could reach a node on the
+    // loopback interface.
     if (request.headers.origin !== undefined || !this.#admits(request.socket)) {
       refuseUpgrade(socket, 403);
       return;
@@ -186,7 +187,7 @@ export class Listener {
     });
   }
 
-  /** Where TLS is optional, there may be no certificate. */
+  /** Whether the socket's certificate is acceptable. If TLS is optional, the socket may have no certificate. */
   #admits(socket: Socket | TLSSocket): boolean {
     const admits = this.#tls?.admits;
     return (

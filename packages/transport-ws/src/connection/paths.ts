@@ -1,6 +1,9 @@
 import type { Channel } from './handshake.ts';
 
-/** Where each channel is served. The version is that of the path layout; the greeting carries the protocol's own. */
+/**
+ * The path at which each channel is served. `v1` is the version of the path layout. The protocol version is sent in the
+ * greeting.
+ */
 export const CHANNEL_PATH: Readonly<Record<Channel, string>> = {
   messages: '/raft/v1/messages',
   snapshot: '/raft/v1/snapshot',

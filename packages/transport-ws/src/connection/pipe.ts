@@ -10,8 +10,8 @@ export interface Pipe {
   readonly ended: Promise<TransportError>;
   /** Whether frames can be sent. */
   readonly open: boolean;
-  /** Sends one frame; without effect when the pipe is not open. */
+  /** Sends one frame. Does nothing if the pipe is not open. */
   send(frame: Uint8Array): void;
-  /** Ends the pipe for `reason`, which the other side is told if it still listens. */
+  /** Ends the pipe. The other side is told the `reason` if it is still listening. */
   fail(reason: TransportError): void;
 }

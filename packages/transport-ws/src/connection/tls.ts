@@ -3,20 +3,23 @@ import type { Server, Socket } from 'node:net';
 import type { ConnectionOptions, DetailedPeerCertificate, PeerCertificate, TLSSocket } from 'node:tls';
 
 /**
- * Encryption, handed through to Node's `https` server and `tls` client. For mutual TLS give both sides `cert`, `key` and
- * `ca`, and the server `requestCert: true` and `rejectUnauthorized: true`.
+ * The TLS options, which are passed to Node's `https` server and `tls` client. For mutual TLS, set `cert`, `key` and
+ * `ca` on both sides, and also `requestCert: true` and `rejectUnauthorized: true` on the server.
  */
 export interface TransportTls {
   readonly server: ServerOptions;
   readonly client: ConnectionOptions;
   /**
-   * Whether unencrypted connections are accepted too, and peers are dialled either way, so that nodes can change to TLS one
-   * after the other. Default false.
+   * Whether unencrypted connections are accepted too, and peers are dialled with or without TLS. This lets the nodes of
+   * a cluster switch to TLS one at a time. Default false.
    */
   readonly isOptional?: boolean;
-  /** Whether the owner of a valid certificate may be a peer. Default: all may. */
+  /** Whether the owner of a valid certificate may be a peer. By default, every valid certificate is admitted. */
   readonly admits?: (certificate: PeerCertificate) => boolean;
-  /** @internal Whether a connection stays open when these options replace others. Default: all do. */
+  /**
+   * @internal Whether an existing connection stays open when these options replace the previous options. By default,
+   * all connections stay open.
+   */
   readonly keeps?: (chain: DetailedPeerCertificate) => boolean;
 }
 

@@ -69,7 +69,7 @@ describe.each([
 ])('a link %s', (_, hasTraffic) => {
   const STARTS = [3_000, 3_100, 3_400, 3_600, 3_700, 3_800, 3_900];
 
-  it('costs two timers a second on each node, a rare ping, and keepalives only while it is unused', async () => {
+  it('needs only two timers a second on each node and an occasional ping, and sends keepalives only while it is idle', async () => {
     const { clock, there, pass } = setUp(hasTraffic);
     await pass(2_000);
     const schedule = vi.spyOn(clock, 'schedule');
@@ -78,7 +78,7 @@ describe.each([
     expect([schedule.mock.calls.length, there.extraFrames]).toEqual([120, hasTraffic ? 2 : 62]);
   });
 
-  it.each(STARTS)('is given up within 2.5 s if it dies at %i ms, in one direction or both', async (atMs) => {
+  it.each(STARTS)('is abandoned within 2.5 s if it dies at %i ms, in one direction or both', async (atMs) => {
     for (const isBoth of [false, true]) {
       const { there, back, pass } = setUp(hasTraffic);
       await pass(atMs);
@@ -92,7 +92,7 @@ describe.each([
     }
   });
 
-  it.each(STARTS)('is given up within 2.5 s if only the acceptor sees its end at %i ms', async (atMs) => {
+  it.each(STARTS)('is abandoned within 2.5 s if it ends at %i ms and only the accepting side notices', async (atMs) => {
     const { there, pass } = setUp(hasTraffic);
     await pass(atMs);
     there.isDead = true;
@@ -101,7 +101,7 @@ describe.each([
     expect(there.dialled.open).toBe(false);
   });
 
-  it.each(STARTS)('outlasts a stall of 1.9 s that begins at %i ms', async (atMs) => {
+  it.each(STARTS)('survives a stall of 1.9 s that begins at %i ms', async (atMs) => {
     const { clock, there, back, pass } = setUp(hasTraffic);
     await pass(atMs);
     there.stalledUntil = back.stalledUntil = clock.monotonicNow() + 1_900;
@@ -109,7 +109,7 @@ describe.each([
     expect([there.dialled.open, back.dialled.open]).toEqual([true, true]);
   });
 
-  it.each(STARTS)('to a distant peer keeps one direction if the other dies at %i ms', async (atMs) => {
+  it.each(STARTS)('keeps one direction to a distant peer open if the other direction dies at %i ms', async (atMs) => {
     const { there, back, pass } = setUp(hasTraffic);
     there.delayMs = back.delayMs = 200;
     await pass(atMs);
@@ -118,7 +118,7 @@ describe.each([
     expect([there.dialled.open, back.dialled.open]).toEqual([false, true]);
   });
 
-  it('is given up sooner if the limits say so', async () => {
+  it('is abandoned sooner if maxSilentPings is lower', async () => {
     const { there, pass } = setUp(hasTraffic, { ...DEFAULT_TRANSPORT_LIMITS, maxSilentPings: 1 });
     await pass(3_000);
     there.isDead = true;
@@ -127,7 +127,7 @@ describe.each([
   });
 });
 
-it('keeps a new connection when a late request to redial arrives', () => {
+it('the link monitor keeps a new connection when a late request to redial arrives', () => {
   const { a, there } = setUp(false);
   a.onRedial(PEER);
   expect(there.dialled.open).toBe(true);

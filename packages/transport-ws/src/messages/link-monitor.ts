@@ -5,12 +5,12 @@ import type { Connection } from '../connection/connection.ts';
 import { MAX_TIMER_MS, type TransportLimits } from '../limits.ts';
 
 // These times are multiples of `pingIntervalMs`.
-/** A peer sends something for each of its checks, so a longer silence calls for pings. */
+/** A peer sends at least one frame per ping interval, so pings resume after a longer silence. */
 const SILENT_INTERVALS = 1.5;
-/** A connection that has responded within this time ignores a request to redial. */
+/** A request to redial is ignored if the connection has responded within this time. */
 const RESPONSIVE_INTERVALS = 2;
 
-/** Round trips are measured at every so many checks. */
+/** The round-trip time is measured once in this many checks. */
 const CHECKS_PER_MEASUREMENT = 60;
 const EMPTY = new Uint8Array(0);
 
@@ -21,10 +21,10 @@ interface Pair {
 }
 
 /**
- * Finds dead links without pings, and with one timer for all peers. Each node keeps its outbound connection from
- * falling silent, and asks the peer to redial if the inbound connection falls silent. So as long as frames arrive from
- * a peer and it does not ask for a redial, both connections work. In any other state, each connection sends its own
- * pings.
+ * Detects dead links without pings, using one timer for all peers. Each node sends keepalives on its outbound
+ * connection when it is idle, and asks the peer to redial if the inbound connection falls silent. Both connections are
+ * therefore known to work as long as frames arrive from the peer and the peer does not ask for a redial. In any other
+ * state, each connection sends its own pings.
  */
 export class LinkMonitor {
   readonly #clock: Clock;
@@ -38,12 +38,12 @@ export class LinkMonitor {
     this.#limits = limits;
   }
 
-  /** Takes a new connection with a peer that knows control frames. */
+  /** Starts monitoring a new connection with a peer that supports control frames. */
   add(peer: NodeId, direction: keyof Pair, connection: Connection): void {
     const pair = this.#pairs.get(peer) ?? {};
     pair[direction] = connection;
     this.#pairs.set(peer, pair);
-    // The next check may suspend the pings before any round trip was measured.
+    // Ping now, because the next check may suspend the pings before any round trip has been measured.
     if (direction === 'outbound') connection.ping();
     if (this.#cancel === null) this.#schedule();
     void connection.ended.then(() => this.#onEnded(peer));
@@ -69,7 +69,8 @@ export class LinkMonitor {
   }
 
   #schedule(): void {
-    // With rarer checks, the wait for a keepalive would use up the time for which a stall is tolerated.
+    // Check once per ping interval. With less frequent checks, waiting for a keepalive would use up the time for which
+    // a stall is tolerated.
     const delayMs = Math.min(MAX_TIMER_MS, this.#limits.pingIntervalMs);
     const dueAt = this.#clock.monotonicNow() + delayMs;
     this.#cancel = this.#clock.schedule(delayMs, () => {
@@ -97,7 +98,7 @@ export class LinkMonitor {
     }
     inbound?.resumePings(silentMs);
     outbound?.resumePings(silentMs);
-    // A peer that learns that its connection has ended reconnects sooner.
+    // The peer may not have noticed that its connection has ended. Telling it makes it reconnect sooner.
     const isOverdue = silentMs >= maxSilentPings * pingIntervalMs;
     if (inbound?.open !== true && isOverdue) outbound?.send(buildFrame('redial', EMPTY));
   }

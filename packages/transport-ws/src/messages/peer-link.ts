@@ -15,7 +15,7 @@ import type { LinkStatus } from './link-status.ts';
 
 export interface PeerLinkOptions {
   readonly peer: NodeId;
-  /** Where the peer may be, at least one, the likeliest first. */
+  /** The peer's possible addresses, with the most likely address first. There is at least one. */
   readonly addresses: readonly string[];
   readonly dialler: Dialler;
   readonly clock: Clock;
@@ -34,7 +34,10 @@ export interface PeerLinkOptions {
  */
 const REFUSALS: ReadonlySet<TransportErrorCode> = new Set(['wrong_cluster', 'outdated', 'unknown_node']);
 
-/** Messages share a frame up to this size. The receiver can answer none of them before the whole frame has arrived. */
+/**
+ * Messages are batched into frames of up to this size. The size is limited because the receiver cannot answer any
+ * message before the whole frame has arrived.
+ */
 const MAX_SHARED_FRAME_BYTES = 1024 * 1024;
 
 /** The link to one peer: a connection that this node dials and redials, and the messages that are sent on it. */
@@ -57,7 +60,7 @@ export class PeerLink {
   #waitingBytes = 0;
   #sent = 0;
   #dropped = 0;
-  /** The last warning about each address, and about messages. */
+  /** The last warning about each address, and the last warning about messages. */
   readonly #warned = new Map<string, string>();
   readonly #finished: Promise<void>;
 
@@ -111,7 +114,10 @@ export class PeerLink {
     this.#waitingBytes += bytes;
   }
 
-  /** Sends a notice, unless the peer would not understand it or it would have to wait. */
+  /**
+   * Sends a notice, unless the peer does not support notices or the notice would be queued behind other data. Returns
+   * whether it was sent.
+   */
   notify(frame: Uint8Array): boolean {
     const connection = this.#state === 'open' && this.#usesControl ? this.#connection : null;
     if (connection?.open !== true || connection.queuedBytes > 0) return false;
@@ -121,7 +127,8 @@ export class PeerLink {
   }
 
   /**
-   * Sets the addresses at which the peer may be. Switches from the address in use if another has become the likeliest.
+   * Sets the peer's possible addresses. The link switches to the first address if that has changed, or if the address
+   * in use is no longer listed.
    */
   redirect(addresses: readonly string[]): void {
     const [before] = this.#addresses;
@@ -149,7 +156,7 @@ export class PeerLink {
     this.#connection?.fail(new TransportError('closed', `${this.#options.peer} moved to ${address}`));
   }
 
-  /** Like {@link close}, once everything that was sent has left. */
+  /** Like {@link close}, but first waits until all queued messages have been sent. */
   async finish(reason: TransportError): Promise<void> {
     this.#flush();
     this.#connection?.finish(reason);
@@ -185,19 +192,23 @@ export class PeerLink {
       this.#forgetWaiting();
       if (this.#mayStop()) return;
       this.#unreachable.lost();
-      // A connection that breaks at once after each introduction is no reason to dial faster.
+      // Reset the backoff only if the connection lasted. If it breaks right after each handshake, dialling faster would
+      // not help.
       const lasted = openedAt !== null && clock.monotonicNow() - openedAt >= limits.maxBackoffMs;
       if (lasted) this.#backoff.reset();
       const worked = lasted || (openedAt !== null && !REFUSALS.has(reason.code));
       if (worked) this.#warned.clear();
-      // It may have been redirected meanwhile.
+      // The link may have switched to another address meanwhile.
       if (address === this.#address) this.#failed = !worked;
       this.#warn(address, reason);
       await this.#pause(this.#backoff.next());
     }
   }
 
-  /** Whether the link was closed meanwhile; a call, so that the compiler does not trust what it saw before an await. */
+  /**
+   * Whether the link has been closed. This is a method, so that the compiler does not keep a narrowed type of `#closed`
+   * across an `await`.
+   */
   #mayStop(): boolean {
     return this.#closed !== null;
   }
@@ -241,7 +252,7 @@ export class PeerLink {
     this.#sent += messages.length;
   }
 
-  /** Cuts `messages` into runs that fit in a frame each; nearly always one. */
+  /** Splits `messages` into batches that each fit in a frame. There is nearly always just one batch. */
   #batches(messages: readonly Message[]): readonly (readonly Message[])[] {
     const maxBytes = Math.min(this.#options.limits.maxFrameBytes, MAX_SHARED_FRAME_BYTES);
     const batches: Message[][] = [];
@@ -295,7 +306,7 @@ export class PeerLink {
   }
 }
 
-/** What keeps a message from fitting in any frame. */
+/** Says why a message is too large for any frame, or returns null if it fits. */
 function whyTooLarge(bytes: number, items: number, { maxFrameBytes }: TransportLimits): string | null {
   if (bytes + PER_FRAME_BYTES > maxFrameBytes)
     return `takes ${bytes} bytes, but a frame holds at most ${maxFrameBytes}`;

@@ -11,7 +11,7 @@ function newReport(): { clock: VirtualClock; report: UnreachableReport; times: n
 }
 
 describe('UnreachableReport', () => {
-  it('never reports from within the call that lost something', () => {
+  it('never reports a loss synchronously', () => {
     const { clock, report, times } = newReport();
     report.lost();
     expect(times).toEqual([]);
@@ -19,7 +19,7 @@ describe('UnreachableReport', () => {
     expect(times).toEqual([0]);
   });
 
-  it('reports at most once per interval, and the last loss too', () => {
+  it('reports at most once per interval, and does not omit the last loss', () => {
     const { clock, report, times } = newReport();
     for (let ms = 0; ms < 500; ms += 10) {
       report.lost();
@@ -29,7 +29,7 @@ describe('UnreachableReport', () => {
     expect(times).toEqual([0, 200, 400, 600]);
   });
 
-  it('reports a loss after a quiet time at once', () => {
+  it('reports a loss immediately if it follows a quiet period', () => {
     const { clock, report, times } = newReport();
     report.lost();
     clock.advance(1_000);

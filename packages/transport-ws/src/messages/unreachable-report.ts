@@ -1,6 +1,9 @@
 import type { Cancel, Clock } from '@seaworthy/core';
 
-/** Reports lost messages, at most once per interval, and never from within the call that lost one. */
+/**
+ * Reports lost messages at most once per interval. A report is never made synchronously, from within the call that lost
+ * a message.
+ */
 export class UnreachableReport {
   readonly #clock: Clock;
   readonly #intervalMs: number;
@@ -14,7 +17,7 @@ export class UnreachableReport {
     this.#report = report;
   }
 
-  /** Something was lost. */
+  /** Call this when a message was lost. */
   lost(): void {
     if (this.#cancel !== null) return;
     const waitMs = Math.max(0, this.#lastMs + this.#intervalMs - this.#clock.monotonicNow());

@@ -19,7 +19,7 @@ export class Asker {
     this.#limits = limits;
   }
 
-  /** `address` has been checked. */
+  /** `address` must already be validated. */
   async ask(address: string, question: unknown, timeoutMs: number): Promise<unknown> {
     const frame = questionFrame(question, this.#limits);
     const connection = this.#dialler.connectToAsk(address);

@@ -27,7 +27,7 @@ export function questionFrame(
   );
 }
 
-/** Sends a question on a pipe of its own. Resolves with the answer; rejects with the reason for which there is none. */
+/** Sends a question on a dedicated pipe. Resolves with the answer, or rejects with the reason why no answer came. */
 export function askOn(
   pipe: Pipe,
   whom: string,

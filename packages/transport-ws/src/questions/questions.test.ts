@@ -86,7 +86,7 @@ describe.each([
     expect(world.warnings).toEqual([]);
   });
 
-  it('may be as large as an answer, which is much larger than a handshake', async () => {
+  it('has the same size limit as an answer, which is much higher than the limit for a handshake', async () => {
     const b = await open(world, B, { answer: (question) => Promise.resolve(question) });
     const text = 'x'.repeat(256 * 1024 - 3);
     expect(await a.transport.ask(b.address, text)).toBe(text);
@@ -110,7 +110,7 @@ describe.each([
     });
   });
 
-  it('is refused where the secret or the name of the cluster differs', async () => {
+  it('is refused if the secret or the cluster id differs', async () => {
     const b = await open(world, B, { secret: 'another' });
     const c = await open(world, C, { clusterId: 'other' });
     for (const [asker, asked, code] of [
@@ -124,7 +124,7 @@ describe.each([
     }
   });
 
-  it('is not supported by a node that knows no such path', async () => {
+  it('fails as unsupported if the other node answers with HTTP 404', async () => {
     const old = await opened(
       new RefusingServer(404, defaults !== null && 'tls' in defaults ? defaults.tls : undefined),
     );
@@ -137,7 +137,7 @@ describe.each([
 });
 
 describe('asking', () => {
-  it('needs an open transport, an address, and JSON', async () => {
+  it('requires an open transport, a valid address, and a question that is a JSON value', async () => {
     const world = newWorld({ answer: echo });
     const a = world.create(A);
     const b = await open(world, B);
@@ -154,7 +154,7 @@ describe('asking', () => {
     await expect(a.open()).rejects.toMatchObject({ code: 'closed' });
   });
 
-  it('distinguishes an unreachable node from a node that does not answer', async () => {
+  it('distinguishes an unreachable node from a node that does not support questions', async () => {
     const world = newWorld();
     const a = await open(world, A);
     const silent = await open(world, B);
@@ -171,7 +171,7 @@ describe('asking', () => {
     });
   });
 
-  it('takes undefined for no answer', async () => {
+  it('resolves with null if the answer is undefined', async () => {
     const world = newWorld({ answer: () => Promise.resolve(undefined) });
     const a = await open(world, A);
     expect(await a.transport.ask(a.address, 0)).toBeNull();
@@ -185,7 +185,7 @@ describe('asking', () => {
     const b = await open(world, B, { answer: () => new Promise((resolve) => (answer = resolve)) });
     await expect(a.transport.ask(b.address, 0)).rejects.toMatchObject({ code: 'timeout', retryable: true });
     const patient = a.transport.ask(b.address, 0, 60_000);
-    // The same question without patience ends first.
+    // The same question with the default timeout fails first.
     await expect(a.transport.ask(b.address, 0)).rejects.toMatchObject({ code: 'timeout' });
     const another = a.transport.ask(b.address, 0, 60_000);
     const last = answer;
@@ -227,7 +227,9 @@ describe('a node that is asked', () => {
     b = await open(world, B, { answer: (...question) => answer(...question) });
   });
 
-  /** A connection of a node that has proven to hold the secret, and how it ends. */
+  /**
+   * Opens an authenticated connection. Returns the socket, its eventual close code, and the frames that it receives.
+   */
   async function introduced(): Promise<{ socket: WebSocket; closed: Promise<number>; heard: Buffer[] }> {
     const socket = new WebSocket(`ws://${b.address}/raft/v1/question`, { perMessageDeflate: false });
     const closed = new Promise<number>((resolve) => socket.on('close', resolve).on('error', () => undefined));
@@ -259,7 +261,7 @@ describe('a node that is asked', () => {
     ['an answer', buildValueFrame('answer', 1), 4400],
     ['a question that is no JSON', buildFrame('question', new Uint8Array([0x7b])), 4400],
     ['a question that is too large', buildValueFrame('question', 'x'.repeat(20_100)), 1009],
-  ])('closes on %s', async (_what, frame, code) => {
+  ])('closes the connection when it receives %s', async (_what, frame, code) => {
     const { socket, closed } = await introduced();
     socket.send(frame);
     expect(await closed).toBe(code);
@@ -284,7 +286,7 @@ describe('a node that is asked', () => {
     expect(await closed).toBe(4408);
   });
 
-  it('accepts a limited number of questions at a time, and they do not keep peers out', async () => {
+  it('accepts a limited number of questions at a time, and still admits peers at that limit', async () => {
     let waiting = 0;
     answer = (...question) => (waiting++, never(...question));
     const a = await open(world, A);
@@ -338,10 +340,10 @@ describe('a notice', () => {
 });
 
 describe('a node that asks', () => {
-  it('accepts no frame other than an answer', async () => {
+  it('fails with bad_frame if the answer exceeds its own size limit', async () => {
     const world = newWorld();
     const a = await open(world, A, { limits: { maxQuestionBytes: 100 } });
-    // It allows for larger answers than the asker does.
+    // Node B allows larger answers than the asking node does.
     const b = await open(world, B, { answer: () => Promise.resolve('x'.repeat(20_000)) });
     await expect(a.transport.ask(b.address, 0)).rejects.toMatchObject({ code: 'bad_frame', peer: B });
     const c = await open(world, C, { answer: () => Promise.resolve('x'.repeat(100)) });

@@ -1,4 +1,4 @@
-/** Chunks on their way from a connection to the one reader that stores them. */
+/** A queue of chunks between a connection and the single reader that stores them. */
 export class ChunkQueue implements AsyncIterable<Uint8Array> {
   readonly #onTaken: (bytes: number) => void;
   #chunks: Uint8Array[] = [];
@@ -17,13 +17,15 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     this.#wake();
   }
 
-  /** All chunks have been pushed. */
+  /** Call this when all chunks have been pushed. */
   end(): void {
     this.#ended = true;
     this.#wake();
   }
 
-  /** The rest will not come; what was not read yet is forgotten. Without effect after {@link end}. */
+  /**
+   * Call this when the remaining chunks will not arrive. Unread chunks are discarded. Does nothing after {@link end}.
+   */
   fail(error: Error): void {
     if (this.#ended || this.#failure !== null) return;
     this.#failure = { error };

@@ -21,7 +21,7 @@ const ME = { id: B, clusterId: 'test', secret: new Uint8Array(0), facts: {} };
 let world: SocketWorld;
 let server: WebSocketServer;
 let node: WebSocketTransport;
-/** What the attacker does with a connection after its introduction. */
+/** What the attacker does with a connection after the handshake. */
 let attack: (socket: WebSocket, channel: Channel) => void;
 
 beforeEach(async () => {
@@ -105,7 +105,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
     });
   });
 
-  it('reads nothing for a receiver that accepts and gives no credit, or gives credit and does not accept', async () => {
+  it('reads no snapshot data until the receiver has both accepted the offer and granted credit', async () => {
     for (const frame of [accepted(0), buildNumberFrame('credit', 1_000)]) {
       asked.length = 0;
       let told = false;
@@ -124,7 +124,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
     }
   });
 
-  it('closes a message connection on which anything comes back', async () => {
+  it('closes a message connection if the receiver sends data on it', async () => {
     attack = (socket, channel) => {
       if (channel === 'messages') socket.send(new Uint8Array([0x10, 0, 0, 0, 0]));
     };

@@ -13,8 +13,9 @@ const EMPTY = new Uint8Array(0);
 const MAX_REASON_CHARACTERS = 1_000;
 
 /**
- * The receiving end of a snapshot. The sender may send as many bytes as it was given credit for; credit follows what
- * the handler has read, so that a slow disk holds the sender back while pings still pass.
+ * The receiving end of a snapshot. The sender may send only as many bytes as it has been granted credit for. More
+ * credit is granted as the handler reads the data. A slow disk therefore slows the sender down, but does not block
+ * pings.
  */
 export class IncomingSnapshot {
   readonly #pipe: Pipe;
@@ -23,8 +24,12 @@ export class IncomingSnapshot {
   readonly #limits: TransportLimits;
   readonly #chunks: ChunkQueue;
   /**
-   * The phase decides which frames may arrive. In order: the offer; nothing until the offer is accepted; chunks and
-   * their end; nothing; and any frames that were already in flight.
+   * The phase decides which frames may arrive:
+   * - `offer`: only the offer.
+   * - `decision`: no frames, until the offer is accepted.
+   * - `chunks`: chunks, and the frame that ends them.
+   * - `storing`: no frames.
+   * - `over`: any frames that were already in flight.
    */
   #phase: 'offer' | 'decision' | 'chunks' | 'storing' | 'over' = 'offer';
   #received = 0;

@@ -48,7 +48,7 @@ describe('readOffer', () => {
     );
   });
 
-  it('answers any bytes and any JSON with an offer or bad_frame', () => {
+  it('returns an offer or fails with bad_frame, whatever bytes or JSON it is given', () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 100 }),
       fc.json().map((text) => new TextEncoder().encode(text)),

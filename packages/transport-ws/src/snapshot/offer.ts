@@ -15,7 +15,7 @@ const WHAT = 'snapshot offer';
 /** The fields of an offer on the wire. */
 export function offerFields({ term, meta }: SnapshotOffer): Fields {
   const { voters, learners, outgoing, target, addresses, ...unknown } = meta.configuration;
-  // Stops compiling when a configuration says more than this format can carry.
+  // This line fails to compile if a configuration gains a field that this format does not carry.
   const nothing: Record<string, never> = unknown;
   const configuration = { voters, learners, outgoing, target, addresses, ...nothing };
   return { term, index: meta.index, indexTerm: meta.term, id: meta.id, configuration };

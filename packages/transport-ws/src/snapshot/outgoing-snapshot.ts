@@ -82,7 +82,7 @@ export class OutgoingSnapshot {
     }
   }
 
-  /** The receiver has the bytes before `offset` already. */
+  /** Starts sending at `offset`, because the receiver already has the bytes before it. */
   #begin(offset: number): void {
     const read = this.#read;
     if (read === null) throw badFrame('a snapshot can be accepted only once');
@@ -125,7 +125,7 @@ export class OutgoingSnapshot {
     return !this.#over;
   }
 
-  /** Waits for credit; false when there is an answer already. */
+  /** Waits for credit. Returns false if the transfer is already over. */
   async #mayGoOn(): Promise<boolean> {
     while (!this.#over && this.#credit <= this.#sent)
       await new Promise<void>((resolve) => (this.#wake = resolve));

@@ -8,7 +8,7 @@ import type { TransportTls } from '../connection/tls.ts';
 const REQUEST = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes'];
 const SUBJECT = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost,IP:127.0.0.1'];
 
-/** Mutual TLS with a fresh certificate that trusts itself, for this machine; null where there is no openssl. */
+/** Options for mutual TLS with a new self-signed certificate for this machine. Null if openssl is not installed. */
 export function mutualTls(): TransportTls | null {
   const folder = mkdtempSync(join(tmpdir(), 'seaworthy-tls-'));
   const files = { key: join(folder, 'key.pem'), cert: join(folder, 'cert.pem') };

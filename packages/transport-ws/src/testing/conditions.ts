@@ -6,7 +6,7 @@ export interface LinkConditions {
   readonly maxDelayMs: number;
   readonly lossRate: number;
   readonly duplicateRate: number;
-  /** Whether a message may overtake an earlier one that was given a longer delay. */
+  /** Whether a message may overtake an earlier message that has a longer delay. */
   readonly reorder: boolean;
 }
 
@@ -18,7 +18,7 @@ export const QUIET: LinkConditions = {
   reorder: false,
 };
 
-/** Draws what happens on a link from a random source that the test seeded. */
+/** Decides the delays and faults of a link, using a random source that the test has seeded. */
 export class Fate {
   readonly #random: Random;
 
@@ -40,7 +40,7 @@ export class Fate {
   }
 }
 
-/** Completes `change` and checks it. Throws a `RangeError` that names what was expected. */
+/** Applies `change` to `base` and validates the result. Throws a `RangeError` that says what was expected. */
 export function changeConditions(base: LinkConditions, change: Partial<LinkConditions>): LinkConditions {
   const conditions = { ...base, ...change };
   // If only the minimum delay is raised, the maximum rises with it.

@@ -60,7 +60,7 @@ class World {
     };
   }
 
-  /** What becomes of `promise`, and when. */
+  /** Returns the result or error of `promise`, and the virtual time that it took to settle. */
   async outcome(promise: Promise<unknown>): Promise<{ readonly value: unknown; readonly tookMs: number }> {
     const startMs = this.clock.monotonicNow();
     let value: unknown;
@@ -80,19 +80,19 @@ function heartbeat(): Message {
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
-  // Nothing.
+  // Intentionally empty.
 }
 
 const echo = (question: unknown, from: NodeId): Promise<unknown> => Promise.resolve({ question, from });
 
-/** Objects to a peer that tells another `home` than `home()`. */
+/** A judge that objects to a peer whose `home` fact differs from `home()`. */
 function sameHome(home: () => string): (peer: NodeId, facts: PeerFacts) => PeerRejection | null {
   return (peer, facts) =>
     facts['home'] === home() ? null : { code: 'wrong_cluster', message: `${peer} is not from ${home()}` };
 }
 
 describe('questions in memory', () => {
-  it('are answered before anybody has started, after the time that the links take', async () => {
+  it('are answered after the delay of the links, even before any transport has started', async () => {
     const world = new World({ conditions: { minDelayMs: 10 } });
     const a = world.create(A, { answer: echo });
     const b = world.create(B, { answer: echo });
@@ -104,7 +104,7 @@ describe('questions in memory', () => {
     expect((await world.outcome(a.ask('a:1', null))).value).toEqual({ question: null, from: A });
   });
 
-  it('fail with the codes that they have over sockets', async () => {
+  it('fail with the same error codes as over sockets', async () => {
     const limits = { maxQuestionBytes: 100 };
     const world = new World({ limits });
     const a = world.create(A);
@@ -184,7 +184,7 @@ describe('addresses in memory', () => {
     await world.clock.advanceUntil(() => a.addressOf(B) === 'b:2');
   });
 
-  it('keep their links when a node takes another id before it starts', async () => {
+  it('do not affect the links of a node that changes its id before it starts', async () => {
     const world = new World();
     const b2 = nodeId('b..2');
     const a = await world.start(A);
@@ -218,7 +218,7 @@ describe('judges in memory', () => {
   it.each([
     ['the one', A],
     ['the other', B],
-  ])('keep messages and snapshots away on both sides when %s objects', async (_who, judge) => {
+  ])('block messages and snapshots in both directions when %s objects', async (_who, judge) => {
     const world = new World();
     const options = (id: NodeId): Partial<MemoryTransportOptions> => ({
       facts: { home: id },
@@ -238,7 +238,7 @@ describe('judges in memory', () => {
     expect((await world.outcome(b.sendSnapshot(A, OFFER, noChunks))).value).toMatchObject(objection);
   });
 
-  it('are asked again after a pause, with the facts of that time', async () => {
+  it("are consulted again after a pause, with the peer's current facts", async () => {
     const world = new World();
     let home = 'there';
     const a = await world.start(A, { facts: () => ({ home }) });
@@ -251,7 +251,7 @@ describe('judges in memory', () => {
     a.send(B, heartbeat());
     world.clock.advance(10);
     expect(world.heard).toEqual(['ab']);
-    // Facts that change later are told when they connect anew.
+    // Facts that change later are sent when the nodes reconnect.
     home = 'there';
     world.network.cut(A, B);
     world.clock.advance(100);
@@ -270,9 +270,9 @@ describe('judges in memory', () => {
   });
 });
 
-describe('two processes of one id in memory', () => {
+describe('two processes with the same id in memory', () => {
   const newest = { starts: 1 };
-  /** As a server's judge: a peer that shows an earlier start than one that was seen is refused. */
+  /** Like the server's judge, this refuses a peer whose start count is lower than the highest count seen so far. */
   const judge = (_peer: NodeId, { start }: PeerFacts): PeerRejection | null => {
     if (Number(start) < newest.starts) return { code: 'outdated', message: 'an earlier start' };
     newest.starts = Number(start);
@@ -300,7 +300,7 @@ describe('two processes of one id in memory', () => {
     a.send(B, heartbeat());
     world.clock.advance(10);
     expect(world.heard.at(-1)).toBe('acopy');
-    // Each has links of its own.
+    // The two processes have separate links.
     world.network.isolate(B);
     copy.send(A, heartbeat());
     world.clock.advance(10);
@@ -310,7 +310,7 @@ describe('two processes of one id in memory', () => {
     });
   });
 
-  it('are each found where others were told to look', async () => {
+  it('are told apart by the address that the sender has for their id', async () => {
     const world = new World();
     const a = await world.start(A, { knows: [] });
     await world.start(B, { address: 'b:1' });

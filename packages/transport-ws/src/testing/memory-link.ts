@@ -8,7 +8,9 @@ export class MemoryLink {
   readonly #fate: Fate;
   #conditions: LinkConditions;
   #cutAtMs: number | null = null;
-  /** Frames in order of sending; each timer delivers the first one, whichever frame it was set for. */
+  /**
+   * The frames in the order of sending. Each timer delivers the oldest frame, whichever frame the timer was set for.
+   */
   readonly #inOrder: (() => void)[] = [];
   #lastArrivalMs = 0;
   #queuedBytes = 0;
@@ -23,7 +25,7 @@ export class MemoryLink {
     return this.#cutAtMs !== null;
   }
 
-  /** Whether it has been cut for `ms`, after which a sender must have noticed. */
+  /** Whether the link has been cut for at least `ms`, the time after which a sender must have noticed. */
   cutFor(ms: number): boolean {
     return this.#cutAtMs !== null && this.#clock.monotonicNow() - this.#cutAtMs >= ms;
   }
@@ -40,7 +42,7 @@ export class MemoryLink {
     this.#conditions = changeConditions(this.#conditions, conditions);
   }
 
-  /** Bytes of messages on their way, each counted as often as it will arrive. */
+  /** The size of the messages in flight, in bytes. A duplicated message counts twice. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
@@ -52,7 +54,7 @@ export class MemoryLink {
     if (this.#fate.happens(this.#conditions.duplicateRate)) this.#carryOnce(bytes, arrive);
   }
 
-  /** Calls `arrive` once, after everything that was carried in order before, as TCP would. */
+  /** Calls `arrive` exactly once, after all earlier in-order deliveries, as TCP would. */
   carryStream(arrive: () => void): void {
     this.#enqueue(arrive);
   }

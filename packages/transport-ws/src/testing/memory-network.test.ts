@@ -137,7 +137,7 @@ describe('MemoryNetwork', () => {
     expect(arrivals.map(({ round }) => round)).toEqual([3, 4]);
   });
 
-  it('notices a cut only after a while, and a node that is down at once', async () => {
+  it('reports a cut link only after a delay, but a stopped node at once', async () => {
     const { clock, network, unreachable, node, send } = await world({ detectAfterMs: 1_000 });
     network.cut(A, B);
     send(A, B, 1);
@@ -226,7 +226,7 @@ describe('MemoryNetwork', () => {
     expect(arrivals.at(-1)?.round).toBe(100);
   });
 
-  it('has room for one transport per id at a time', async () => {
+  it('allows only one started transport per id at a time', async () => {
     const { network, node } = await world();
     const handler: TransportHandler = {
       onMessage: () => undefined,

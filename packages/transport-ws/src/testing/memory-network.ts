@@ -28,14 +28,14 @@ export interface MemoryNetworkOptions {
   readonly clock: Clock;
   /** Decides delays, losses and duplicates; seed it to replay a run. */
   readonly random: Random;
-  /** How all links begin. Default: 1 ms, no faults. */
+  /** The initial conditions of all links. Default: a delay of 1 ms, and no faults. */
   readonly conditions?: Partial<LinkConditions>;
   /** After this time a node notices that a link is cut. Default 2,000 ms, as over real sockets. */
   readonly detectAfterMs?: number;
   readonly limits?: Partial<TransportLimits>;
 }
 
-/** The transport at one end of a pipe, and the place whose links lead to it. */
+/** The transport at one end of a pipe: its id, and its place, which identifies its links. */
 type End = Pick<MemoryTransport, 'id' | 'place'>;
 
 /** A pipe for one snapshot or one question. */
@@ -50,8 +50,8 @@ interface OpenPipe {
 const DEFAULT_DETECT_AFTER_MS = 2_000;
 
 /**
- * The in-process counterpart of the WebSocket transport. Everything passes through the same codec and the same snapshot
- * exchange, and a test decides what happens on the way. All links are directed.
+ * The in-process counterpart of the WebSocket transport. It uses the same codec and the same snapshot protocol, but a
+ * test decides what happens to the data in transit. Each link carries one direction.
  */
 export class MemoryNetwork {
   readonly #clock: Clock;
@@ -59,16 +59,19 @@ export class MemoryNetwork {
   readonly #limits: TransportLimits;
   readonly #detectAfterMs: number;
   #conditions: LinkConditions;
-  /** All transports that are started, by places. */
+  /** All started transports, keyed by their place. */
   readonly #nodes = new Map<NodeId, MemoryTransport>();
   /** The transports that accept questions, by address. */
   readonly #doors = new Map<string, MemoryTransport>();
   /**
-   * The place of each id. A transport's place is the id with which it was created, and links, cuts and conditions
-   * belong to places.
+   * Maps each id to its place. A transport's place is the id with which it was created, and stays the same if the
+   * transport is renamed. Links, cuts and conditions belong to places.
    */
   readonly #places = new Map<NodeId, NodeId>();
-  /** Whether a transport is started under the id of a node that has its place elsewhere. */
+  /**
+   * Whether a transport was started with an id that belongs to another place, so that two transports may have the same
+   * id.
+   */
   #hasDoubles = false;
   /** The pairs of nodes in which one was refused by the other and will try again. */
   readonly #refused = new Set<string>();
@@ -88,8 +91,8 @@ export class MemoryNetwork {
   /**
    * Creates a transport for `id`. After it is closed, a new transport with the same id represents the restarted node.
    * With `knows`, the transport talks only to those nodes and to the members that `setPeers` names, and refuses all
-   * others. Without `knows`, it talks to all nodes. A transport with an address can be asked questions there, and may
-   * judge its peers.
+   * others. Without `knows`, it talks to all nodes. A transport with an address can be asked questions at that address,
+   * and may judge its peers.
    */
   transport(id: NodeId, facts?: PeerFacts, knows?: readonly NodeId[] | null): MemoryTransport;
   transport(id: NodeId, options: MemoryTransportOptions): MemoryTransport;
@@ -118,18 +121,18 @@ export class MemoryNetwork {
     );
   }
 
-  /** Changes all links, also those that no node used yet. */
+  /** Changes the conditions of all links, including links that no node has used yet. */
   setConditions(conditions: Partial<LinkConditions>): void {
     this.#conditions = changeConditions(this.#conditions, conditions);
     for (const links of this.#links.values()) for (const link of links.values()) link.change(conditions);
   }
 
-  /** Changes the link from one node to another, not the way back. */
+  /** Changes the link from one node to another. The opposite direction is not affected. */
   setLink(from: NodeId, to: NodeId, conditions: Partial<LinkConditions>): void {
     this.#linkBetween(from, to).change(conditions);
   }
 
-  /** Nothing arrives at `to` from `from` any more, not even what is on its way. The way back stays. */
+  /** Stops all delivery from `from` to `to`, including the messages in flight. The opposite direction keeps working. */
   cut(from: NodeId, to: NodeId): void {
     this.#linkBetween(from, to).cut();
     const [start, end] = [this.#placeOf(from), this.#placeOf(to)];
@@ -171,7 +174,7 @@ export class MemoryNetwork {
     this.#introduceAll();
   }
 
-  /** A connection does not outlive a long cut. */
+  /** Heals one link. If it was cut for long enough, its connections are lost, and the nodes need a new handshake. */
   #mend(from: NodeId, to: NodeId): void {
     const link = this.#linkBetween(from, to);
     if (link.cutFor(this.#detectAfterMs)) {
@@ -230,7 +233,7 @@ export class MemoryNetwork {
     this.#introduceAll();
   }
 
-  /** What a handshake does: both sides hear each other's facts, where both directions work. */
+  /** Simulates the handshakes: two nodes exchange their facts if both directions between them work. */
   #introduceAll(): void {
     for (const a of this.#nodes.values()) {
       for (const b of this.#nodes.values()) {
@@ -286,7 +289,7 @@ export class MemoryNetwork {
       this.#lost(from, to);
       return;
     }
-    // Each arrival has memory of its own, as over a wire.
+    // Each delivered copy has its own memory, as it would over a real network.
     let isTaken = false;
     link.carry(frame.byteLength, () => {
       const arriving = isTaken ? frame.slice() : frame;
@@ -339,7 +342,7 @@ export class MemoryNetwork {
     }
   }
 
-  /** Resolves when the receiver listens on its end. */
+  /** Resolves when the receiver is listening on its end of the pipe. */
   async #connect(pipe: OpenPipe, from: MemoryTransport): Promise<void> {
     const { to, near, far } = pipe;
     const there = this.#link(from.place, to.place);
@@ -407,16 +410,18 @@ export class MemoryNetwork {
     }
   }
 
-  /** The handler of what `from` sends to `to`; null when there is none. */
+  /**
+   * The handler that receives what `from` sends to `to`. Null if the receiver is missing or does not accept the sender.
+   */
   #handlerFor(from: MemoryTransport, to: NodeId): TransportHandler | null {
     const receiver = this.#find(from, to);
     if (receiver?.knows(from.id) !== true) return null;
-    // What a node sent before its end still arrives.
+    // Data that a node sent before it closed are still delivered.
     const isAdmitted = receiver.admits(from) && (!this.#isLive(from) || from.admits(receiver));
     return isAdmitted ? receiver.handler : null;
   }
 
-  /** Why {@link MemoryNetwork.#handlerFor} gives none. */
+  /** The error that explains why {@link MemoryNetwork.#handlerFor} returns null. */
   #whyNot(from: MemoryTransport, to: NodeId): TransportError {
     const receiver = this.#find(from, to);
     if (receiver?.knows(from.id) === false) return notAPeer(from.id, to);
@@ -438,7 +443,10 @@ export class MemoryNetwork {
     report.lost();
   }
 
-  /** The transport with the id `to`. If two have that id, the one at the address that `from` has for it. */
+  /**
+   * Finds the transport with the id `to`. If two transports have that id, it prefers the transport at the address that
+   * `from` has for `to`.
+   */
   #find(from: MemoryTransport, to: NodeId): MemoryTransport | undefined {
     const usual = this.#nodes.get(this.#placeOf(to));
     if (!this.#hasDoubles) return usual?.id === to ? usual : undefined;
@@ -454,7 +462,7 @@ export class MemoryNetwork {
     this.#hasDoubles = [...this.#nodes.values()].some(({ id, place }) => this.#placeOf(id) !== place);
   }
 
-  /** The place of the node with this id. The place of a place is itself. */
+  /** The place of the node with this id. An argument that is already a place is returned unchanged. */
   #placeOf(id: NodeId): NodeId {
     return this.#places.get(id) ?? id;
   }
@@ -468,7 +476,7 @@ export class MemoryNetwork {
     return this.#link(this.#placeOf(from), this.#placeOf(to));
   }
 
-  /** The way from one place to another. */
+  /** The link from one place to another. */
   #link(from: NodeId, to: NodeId): MemoryLink {
     const known = this.#links.get(from)?.get(to);
     if (known !== undefined) return known;
@@ -478,7 +486,10 @@ export class MemoryNetwork {
   }
 }
 
-/** Facts are all strings. An object counts as options if it has an `address` and no other string. */
+/**
+ * Tells options from facts, whose values are all strings. An object counts as options if it has an `address` and none
+ * of its other values is a string.
+ */
 function isOptions(given: PeerFacts | MemoryTransportOptions): given is MemoryTransportOptions {
   const { address, ...others } = given;
   return address !== undefined && Object.values(others).every((value) => typeof value !== 'string');

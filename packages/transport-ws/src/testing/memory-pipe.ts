@@ -42,7 +42,7 @@ export class MemoryPipe implements Pipe {
 
   send(frame: Uint8Array): void {
     if (this.#reason !== null) return;
-    // The receiver owns what it gets, as if it had come over a wire.
+    // The receiver gets its own copy of the frame, as it would over a real network.
     const copy = new Uint8Array(frame);
     this.#carry((other) => other.#receive(copy));
   }
@@ -54,13 +54,13 @@ export class MemoryPipe implements Pipe {
     this.#carry((other) => other.#finish(told));
   }
 
-  /** From now on nothing passes, either way, and neither end is told. */
+  /** Stops all delivery in both directions, without notifying either end. */
   sever(): void {
     this.#severed = true;
     if (this.#otherEnd !== null) this.#otherEnd.#severed = true;
   }
 
-  /** Ends this end alone, as when it notices that it hears nothing. */
+  /** Closes only this end, as a node does when it notices that the other side is silent. */
   giveUp(reason: TransportError): void {
     this.#finish(reason);
   }

@@ -14,11 +14,17 @@ import type { PeerHooks, PeerRejection } from '../hooks.ts';
 
 /** The options for a transport with an address and hooks. */
 export interface MemoryTransportOptions extends Partial<Omit<PeerHooks, 'facts'>> {
-  /** Where questions reach it, as `host:port`. Only one transport at a time can be open there. */
+  /**
+   * The address at which the transport receives questions, as `host:port`. Only one transport at a time can be open at
+   * an address.
+   */
   readonly address: string;
-  /** A function is called for each handshake. */
+  /** The facts to send in a handshake. If this is a function, it is called for each handshake. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
-  /** It refuses all but these and the members that `setPeers` names. Default: it refuses no node. */
+  /**
+   * If this is set, the transport refuses all nodes except these and the members that `setPeers` names. By default, it
+   * refuses no node.
+   */
   readonly knows?: readonly NodeId[];
   /**
    * Whether the transport's process is running. A paused process takes no part in handshakes, and judges no peers.
@@ -27,14 +33,14 @@ export interface MemoryTransportOptions extends Partial<Omit<PeerHooks, 'facts'>
   readonly isAwake?: () => boolean;
 }
 
-/** @internal What a transport asks of the network it belongs to. */
+/** @internal The calls that a transport makes to its network. */
 export interface MemoryNetworkPort {
   open(transport: MemoryTransport): void;
-  /** `transport` has an id now. */
+  /** Called when `transport` is created or renamed. */
   named(transport: MemoryTransport): void;
   join(transport: MemoryTransport): void;
   leave(transport: MemoryTransport): void;
-  /** `transport` knows others than before. */
+  /** Called when the set of peers that `transport` knows has changed. */
   peersChanged(transport: MemoryTransport): void;
   send(from: MemoryTransport, to: NodeId, message: Message): void;
   sendSnapshot(from: MemoryTransport, to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void>;
@@ -42,21 +48,21 @@ export interface MemoryNetworkPort {
   ask(from: MemoryTransport, address: string, question: unknown, timeoutMs?: number): Promise<unknown>;
 }
 
-/** One node's place in a `MemoryNetwork`. */
+/** One node's transport in a `MemoryNetwork`. */
 export class MemoryTransport implements Transport {
-  /** @internal The id that it was made with, by which the network knows its links. */
+  /** @internal The id with which the transport was created. The network identifies the transport's links by this id. */
   readonly place: NodeId;
   /** @internal */
   readonly isAwake: () => boolean;
-  /** @internal Null where it cannot be asked. */
+  /** @internal Null if the transport cannot be asked questions. */
   readonly address: string | null;
-  /** @internal Null where it answers no questions. */
+  /** @internal Null if the transport answers no questions. */
   readonly answer: PeerHooks['answer'] | null;
   readonly #network: MemoryNetworkPort;
   readonly #facts: () => PeerFacts;
   readonly #judge: PeerHooks['judge'] | null;
   readonly #onObjection: PeerHooks['onObjection'];
-  /** Null where every node is known. */
+  /** The peers from `knows` and `setPeer`. Null if the transport knows every node. */
   readonly #given: Map<NodeId, string | null> | null;
   #id: NodeId;
   #told: ReadonlyMap<NodeId, string | null> = new Map();
@@ -107,22 +113,25 @@ export class MemoryTransport implements Transport {
     return this.#facts();
   }
 
-  /** @internal Whether it takes part. */
+  /** @internal Whether the transport has been started and is not closed. */
   get isStarted(): boolean {
     return this.handler !== null;
   }
 
-  /** @internal Where what arrives goes; null before the start and after the end. */
+  /** @internal The handler of incoming data. Null before the transport is started, and after it is closed. */
   get handler(): TransportHandler | null {
     return this.#closed ? null : this.#handler;
   }
 
-  /** Notes what `peer` tells of itself; programs of the first release may do so themselves. */
+  /**
+   * Records the facts that `peer` reports about itself. Programs written for the first release may call this
+   * themselves.
+   */
   learn(peer: NodeId, facts: PeerFacts): void {
     this.#known.set(peer, { facts, address: this.#known.get(peer)?.address ?? null });
   }
 
-  /** @internal Takes the handshake of `peer`. Returns the judge's objection, if any. */
+  /** @internal Receives the handshake of `peer`. Returns the judge's objection, if any. */
   meet(peer: MemoryTransport): PeerRejection | null {
     const { id, facts, address } = peer;
     const objection = this.#judge?.(id, facts) ?? null;
@@ -132,8 +141,8 @@ export class MemoryTransport implements Transport {
   }
 
   /**
-   * @internal A node has one connection per id. Returns the transport whose connection the admitted `peer` has
-   * replaced.
+   * @internal Makes the admitted `peer` the holder of the only connection that this node keeps for its id. Returns the
+   * transport that held the connection before, if any.
    */
   supersede(peer: MemoryTransport): MemoryTransport | null {
     const older = this.#admitted.get(peer.id);
@@ -153,7 +162,9 @@ export class MemoryTransport implements Transport {
     return this.#verdicts.get(peer);
   }
 
-  /** @internal Whether messages of `peer` may pass. Without a judge they need not wait for its introduction. */
+  /**
+   * @internal Whether messages from `peer` are accepted. Without a judge, they are accepted even before the handshake.
+   */
   admits(peer: MemoryTransport): boolean {
     return this.#judge === null || this.#verdicts.get(peer) === null;
   }
@@ -163,12 +174,12 @@ export class MemoryTransport implements Transport {
     if (this.handler !== null) this.#onObjection(peer, objection);
   }
 
-  /** @internal Whether `peer` was given at the construction, or is a member now. */
+  /** @internal Whether `peer` was given to the constructor, or is currently a member. */
   knows(peer: NodeId): boolean {
     return this.#given === null || this.#given.has(peer) || this.#told.has(peer);
   }
 
-  /** Answers questions from now on, and may ask them. Fails with `listen_failed` or `closed`. */
+  /** Opens the transport, so that it can answer and ask questions. Fails with `listen_failed` or `closed`. */
   async open(): Promise<void> {
     if (this.#closed) throw this.#notOpen();
     if (!this.#isOpen) this.#network.open(this);
@@ -185,8 +196,8 @@ export class MemoryTransport implements Transport {
   }
 
   /**
-   * Takes another id, before {@link start}. The links stay those of the id that it was made with, so that a second process may take
-   * the id of a first one.
+   * Changes the transport's id, which is possible only before {@link start}. The transport keeps the links of the id
+   * with which it was created, so a second process can take the id of another process and still have separate links.
    */
   rename(id: NodeId): void {
     if (this.#handler !== null)
@@ -221,7 +232,7 @@ export class MemoryTransport implements Transport {
     await this.#network.sendSnapshot(this, to, offer, read);
   }
 
-  /** Adds a peer that stays one whether it is a member or not, until {@link removePeer}. */
+  /** Adds a peer that remains a peer until {@link removePeer} is called, whether or not it is a member. */
   setPeer(peer: NodeId, address: string): void {
     if (this.#given === null || peer === this.#id) return; // Every node is known anyhow.
     const isNew = !this.knows(peer);
@@ -236,7 +247,10 @@ export class MemoryTransport implements Transport {
     this.#changePeers();
   }
 
-  /** Every node that is part of the network is reached by name; addresses are only told to those who ask for them. */
+  /**
+   * Sets the members. Nodes in this network are reached by their id, so the addresses are kept only for callers that
+   * ask for them.
+   */
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#told;
     this.#told = new Map(peers);
@@ -254,7 +268,7 @@ export class MemoryTransport implements Transport {
     return this.#known.get(peer)?.address ?? this.toldAddressOf(peer);
   }
 
-  /** @internal Where the configuration says that `peer` is, or else {@link setPeer}. */
+  /** @internal The address of `peer` from the configuration, or else from {@link setPeer}. */
   toldAddressOf(peer: NodeId): string | null {
     return this.#told.get(peer) ?? this.#given?.get(peer) ?? null;
   }

@@ -8,7 +8,10 @@ import { SilentProxy } from './silent-proxy.test.support.ts';
 
 const NODES = ['a', 'b', 'c', 'd'].map(nodeId);
 const DEFAULT_PEERS = NODES.slice(0, 3);
-/** Quick to notice silence, so that the suite need not wait for it long; but not on a machine that is merely busy. */
+/**
+ * Limits that detect silence quickly, so that the suite need not wait long. They are still generous enough that a busy
+ * machine is not mistaken for a silent peer.
+ */
 const LIMITS = { pingIntervalMs: 100, maxSilentPings: 8, handshakeTimeoutMs: 3_000, maxBackoffMs: 100 };
 
 interface Way {
@@ -17,7 +20,10 @@ interface Way {
   readonly proxy: SilentProxy;
 }
 
-/** Transports over real sockets on this machine, with a proxy that can fall silent on every way between two nodes. */
+/**
+ * Transports over real sockets on this machine. Each direction between two nodes goes through a proxy that can fall
+ * silent.
+ */
 export class ProxiedWorld implements TransportFaultHarness {
   readonly #options: Partial<WebSocketTransportOptions>;
   readonly #newest = new Map<NodeId, WebSocketTransport>();
@@ -79,7 +85,7 @@ export class ProxiedWorld implements TransportFaultHarness {
     await Promise.all(this.#ways.map(({ proxy }) => proxy.open()));
   }
 
-  /** Where the newest transport of `id` listens; null while none does. */
+  /** The port on which the newest transport of `id` listens, or null if it is not listening. */
   #portOf(id: NodeId): number | null {
     try {
       return this.#newest.get(id)?.address().port ?? null;

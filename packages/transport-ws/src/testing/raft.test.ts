@@ -78,7 +78,7 @@ class Cluster {
       random: this.#random,
       snapshotEveryEntries: 20,
       keepEntries: 5,
-      // A machine that is busy with other things must not make a leader lose its office.
+      // A long timeout, so that a busy test machine does not cause a change of leader.
       electionTimeoutMs: 1_000,
     });
     this.nodes.set(id, node);
@@ -133,7 +133,10 @@ describe('A cluster over sockets whose members change', () => {
 
   afterEach(() => cluster.stop());
 
-  /** `peers` is all that the node is given: its transport listens at an address of its own choice. */
+  /**
+   * Starts a node that is told nothing but `peers`. Its transport listens on the port `listen`, regardless of those
+   * addresses.
+   */
   async function start(
     id: NodeId,
     listen: number,
@@ -177,7 +180,7 @@ describe('A cluster over sockets whose members change', () => {
     const leader = (): RaftNode<number> => cluster.leader() as RaftNode<number>;
     for (let n = 0; n < 50; n++) await propose(leader(), `item ${n}`);
 
-    // The newcomer knocks, and is refused, before the leader adds it.
+    // The newcomer tries to connect, and is refused, before the leader adds it.
     await start(D, portD, addresses, []);
     await until('a refusal', () => warnings.some((warning) => warning.startsWith('d: unknown_node')));
     await leader().changeMembership([{ type: 'add-voter', id: D, address: at(portD) }]);
@@ -185,7 +188,7 @@ describe('A cluster over sockets whose members change', () => {
     await until('links', () => linksOf(D).length === 3 && linksOf(D).every((link) => link.endsWith(' open')));
     await until('links to the newcomer', () => VOTERS.every((id) => linksOf(id).includes('d open')));
 
-    // It comes back elsewhere.
+    // The newcomer restarts at another address.
     const moved = cluster.nodes.get(D) as RaftNode<number>;
     await moved.stop();
     await start(D, portE, addresses, []);

@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net';
 
 import type { TransportTls } from '../connection/tls.ts';
 
-/** A server that opens no WebSocket, as a node does where it does not know the path. */
+/** A server that refuses every WebSocket upgrade, as a node does for a path that it does not know. */
 export class RefusingServer {
-  /** How often a peer tried. */
+  /** The number of upgrade requests so far. */
   requests = 0;
   readonly #server: Server;
 

@@ -1,6 +1,9 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 
-/** A way to a port that can fall silent, as a network that swallows packets does: nothing is closed, nothing is said. */
+/**
+ * A proxy to a port that can fall silent, like a network that drops all packets: no connection is closed, and no error
+ * is reported.
+ */
 export class SilentProxy {
   /** Connections accepted since the start. */
   accepted = 0;
@@ -9,7 +12,7 @@ export class SilentProxy {
   #silent = false;
   #throttle: { readonly bytes: number; readonly everyMs: number } | null = null;
 
-  /** `targetPort` gives null where no server listens. */
+  /** `targetPort` returns null if no server is listening. */
   constructor(targetPort: () => number | null) {
     this.#server = createServer((near) => {
       this.accepted++;
@@ -32,18 +35,18 @@ export class SilentProxy {
     return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
   }
 
-  /** Bytes stop, in both directions and on new connections too. */
+  /** Stops forwarding bytes in both directions, on new connections too. */
   silence(): void {
     this.#silent = true;
     for (const socket of this.#sockets) socket.pause();
   }
 
-  /** From now on each connection passes `bytes` at most in each `everyMs`. */
+  /** From now on, each connection forwards at most `bytes` bytes every `everyMs` milliseconds. */
   throttle(bytes: number, everyMs: number): void {
     this.#throttle = { bytes, everyMs };
   }
 
-  /** New connections work; the old ones are as dead as they would be after a long partition. */
+  /** Lets new connections work again. Existing connections stay dead, as they would after a long partition. */
   heal(): void {
     this.#silent = false;
   }

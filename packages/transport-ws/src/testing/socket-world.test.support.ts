@@ -50,7 +50,7 @@ export class SocketWorld {
     return transport;
   }
 
-  /** Starts `transport` and makes it and all others know each other. */
+  /** Starts `transport`, and makes it a peer of all other transports, and vice versa. */
   async join(id: NodeId, transport: WebSocketTransport, handler: TransportHandler): Promise<void> {
     for (const peer of [A, B, C]) if (peer !== id) transport.setPeer(peer, this.addressOf(peer));
     await transport.start(handler);
@@ -59,7 +59,7 @@ export class SocketWorld {
     for (const [peer, other] of this.#open) if (peer !== id) other.setPeer(id, this.addressOf(id));
   }
 
-  /** The same transport, which joins the others when the test starts it. */
+  /** Wraps `transport`, so that starting it also makes it a peer of the other transports. */
   joining(id: NodeId, transport: WebSocketTransport): Transport {
     return {
       start: (handler) => this.join(id, transport, handler),
@@ -71,7 +71,7 @@ export class SocketWorld {
     };
   }
 
-  /** Where `id` is, or was last, or, before its first start, an unused address. */
+  /** The current or most recent address of `id`. Before the node's first start, this is an unused address. */
   addressOf(id: NodeId): string {
     return formatAddress({ host: '127.0.0.1', port: this.#ports.get(id) ?? 1 });
   }
