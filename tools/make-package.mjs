@@ -1,5 +1,6 @@
-// Makes the package `seaworthy` of all others: the four commands, and every package as an entry point. npm runs this as `prepare`
-// when it installs the repository from git, and when it packs it. An ordinary install of a checkout is not made to wait for it.
+// Combines all packages into the single package `seaworthy`, which has the four commands, and every package as an entry
+// point. npm runs this script as `prepare` when it installs the repository from git, and when it packs the repository.
+// The script does nothing during an ordinary install in a checkout, so that it does not slow that install down.
 import { execSync } from 'node:child_process';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +21,7 @@ const PACKAGES = [
   'kv-server',
   'chaos',
 ];
-/** How the packages name each other. */
+/** Matches the specifiers with which the packages import each other. */
 const SPECIFIER = new RegExp(`(['"])@seaworthy/(${PACKAGES.join('|')})(/[\\w./-]+)?\\1`, 'g');
 
 const { npm_command: command, _PACOTE_NO_PREPARE_: cloned } = process.env;
@@ -41,12 +42,15 @@ function makePackage() {
   }
 }
 
-/** Sources are compiled; what else is among them is read as it is. */
+/**
+ * Leaves out TypeScript sources and source maps, because the compiled code is used. Other files among the sources are
+ * kept, because they are read as they are.
+ */
 function isWanted(path) {
   return path.endsWith('.d.ts') || !/\.(?:ts|map)$/.test(path);
 }
 
-/** In one package, `@seaworthy/core` is `seaworthy/core`. */
+/** Rewrites the imports for the combined package, in which `@seaworthy/core` becomes `seaworthy/core`. */
 function rename(directory) {
   for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
     if (!entry.isFile() || !/\.(?:[cm]?js|d\.ts)$/.test(entry.name)) continue;

@@ -1,7 +1,8 @@
 // Packs every package into a folder, for projects that install without a registry: node tools/pack.mjs FOLDER
 //
-// In these archives, the packages name each other as optional peers. A package manager then takes them from the project,
-// and never from a registry. pnpm and Yarn would look an ordinary dependency up there, even if the project has its archive.
+// In these archives, the packages list each other as optional peer dependencies. A package manager then takes them from
+// the project, and never from a registry. pnpm and Yarn would look up an ordinary dependency in the registry, even if
+// the project has its archive.
 import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -36,7 +37,8 @@ try {
   mkdirSync(folder, { recursive: true });
   for (const name of readdirSync(staging).filter((file) => file.endsWith('.tgz'))) {
     const archive = readFileSync(join(staging, name));
-    // Yarn caches an archive by its path, and the commits between two releases have the same version.
+    // Put a hash into the name, because Yarn caches an archive by its path, and all commits between two releases have
+    // the same version.
     const hash = createHash('sha256').update(archive).digest('hex').slice(0, 8);
     const path = join(folder, name.replace(/\.tgz$/, `-${hash}.tgz`));
     writeFileSync(path, archive);

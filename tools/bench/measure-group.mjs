@@ -5,17 +5,19 @@ import { median, round } from '@seaworthy/test-support';
 
 import { Loader, loadMicros, serverMicros } from './load/loader.mjs';
 
-/** What makes the servers' code hot before anything is measured. */
+/** The load that warms up the servers' code before anything is measured. */
 const WARM_UP = { mix: { put: 1 }, inFlight: 256 };
 
 /**
- * Measures the shapes of a group on fresh clusters. The rounds of the systems alternate, so that whatever else the
- * machine does meets all of them; every system has a load program of its own, which keeps its connections.
+ * Measures the shapes of a group on fresh clusters. The systems take turns in each round, so that other activity on the
+ * machine affects all of them equally. Every system has its own load program, which keeps its connections open.
  *
- * @param starters what starts each cluster in a directory.
- * @param options.basicStores more systems for the shapes of the set `basic`. One that fails is left out from then on.
- * @param options.heats the loads that heat each cluster, each for `heatSeconds`. Then its `afterHeat` is called, if it has one.
- * @returns for every shape its name and, by system, the figures of {@link summarize}.
+ * @param starters functions that each start a cluster in a directory.
+ * @param options.basicStores additional systems for the shapes of the set `basic`. If such a system fails, it is left
+ * out from then on.
+ * @param options.heats the loads that warm up each cluster, each for `heatSeconds`. Afterwards, the cluster's
+ * `afterHeat` is called if it is defined.
+ * @returns for every shape, its name and each system's figures from {@link summarize}.
  */
 export async function measureGroup(starters, shapes, options) {
   const { directory, heatSeconds, heats = [WARM_UP], basicStores = [], onRow, onFailure } = options;
@@ -71,7 +73,7 @@ async function measureShape(shape, inTurn, { rounds, seconds, warmupSeconds, row
   await inTurn(async (system) => {
     const plan = { ...planFor(shape, system.cluster.name, rows), rounds: 1, warmupSeconds: 0 };
     measured.set(system, { plan, runs: [] });
-    // Gets take any value, so one fill serves them all.
+    // Gets accept any value, so the store needs to be filled only once for all of them.
     const fill = system.filled && !expectsValues(plan) ? false : plan.fill;
     const { result } = await system.loader.run({ ...plan, fill, seconds: warmupSeconds });
     system.filled ||= result.fillSeconds !== null;
@@ -90,19 +92,28 @@ async function measureShape(shape, inTurn, { rounds, seconds, warmupSeconds, row
   return figures;
 }
 
-/** A seed makes the values, too, and a compare-and-set expects those that are there. */
+/**
+ * Whether the load depends on the stored values. The values are generated from the seed, and a compare-and-set expects
+ * exactly those values.
+ */
 function expectsValues({ mix }) {
   return mix.cas !== undefined || mix.txn !== undefined;
 }
 
-/** A shape at half of the maximum rate is another for each system. */
+/**
+ * The plan of a shape for one system. A shape that runs at half of the maximum rate has a different rate for each
+ * system.
+ */
 function planFor({ plan, halfOf }, system, rows) {
   if (halfOf === undefined) return { seed: 1, ...plan };
   const maximum = rows.find(({ shape }) => shape === halfOf).systems[system].perSecond.median;
   return { seed: 1, ...plan, rate: Math.max(1, Math.round(maximum / 2)) };
 }
 
-/** The figures of some rounds: medians with the least and the most, latencies in ms, CPU in µs per operation. */
+/**
+ * Summarizes several rounds, with the median, minimum and maximum of each figure. Latencies are in ms, and CPU time is
+ * in µs per operation.
+ */
 export function summarize(runs, plan) {
   const first = (pick) => spread(runs.map(({ result }) => pick(result.rounds[0])));
   const latency = (name) => first(({ latencyMs }) => latencyMs?.[name] ?? NaN);

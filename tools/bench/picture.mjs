@@ -1,4 +1,4 @@
-// The cost of a put as things grow, as one picture that needs nothing else.
+// Draws the cost of a put as the cluster, the values and the store grow, in one self-contained picture.
 import { AXES } from './growth.mjs';
 
 const PANEL = { width: 300, height: 200, left: 64, top: 34, gapX: 84, gapY: 74 };
@@ -24,7 +24,7 @@ const STYLE = `
     .floor { stroke: #9aa9b7; --mark: #9aa9b7 }
   }`;
 
-/** @param growth as `measureGrowth` gives it. */
+/** @param growth the result of `measureGrowth`. */
 export function growthPicture(growth, caption) {
   const width = PANEL.left + AXES.length * (PANEL.width + PANEL.gapX);
   const height = PANEL.top + FIGURES.length * (PANEL.height + PANEL.gapY) + 44;
@@ -74,7 +74,10 @@ function panel({ label, values }, { title, pick }, points) {
   return parts.join('');
 }
 
-/** A system that did nothing in its rounds has no figures, and logarithms have no zero. */
+/**
+ * Whether a figure can be plotted. A system that completed no operations has no figures, and a logarithmic axis cannot
+ * show zero.
+ */
 function isThere(figure) {
   return figure > 0 && figure < Infinity;
 }
@@ -87,13 +90,13 @@ function legend(x, y) {
   ).join('');
 }
 
-/** From logarithms to pixels. */
+/** Returns a function that maps a value to a pixel position on a logarithmic axis. */
 function scale(least, most, from, to) {
   const factor = (to - from) / (Math.log(most) - Math.log(least));
   return (value) => pixel(from + (Math.log(value) - Math.log(least)) * factor);
 }
 
-/** 1, 2 and 5 of each power of ten, as many as it takes to have all figures between two of them. */
+/** Returns ticks at 1, 2 and 5 times each power of ten, enough of them to enclose all figures. */
 function ticksOf(least, most) {
   const ticks = [];
   for (let power = Math.floor(Math.log10(least)); ; power++) {
@@ -110,7 +113,7 @@ function nextTick(tick) {
   return tick * (first === 2 ? 2.5 : 2);
 }
 
-/** The ends, and of the others at most every second one. */
+/** Keeps the first and the last tick, and evenly spaced ticks between them, so that about six remain at most. */
 function thinned(ticks) {
   const every = Math.ceil(ticks.length / 6);
   return ticks.filter((_, position) => position % every === 0 || position === ticks.length - 1);

@@ -20,7 +20,7 @@ function growth(systemsOf) {
 const lines = (picture, system) => picture.split(`<g class="${system}"><polyline`).length - 1;
 
 describe('growthPicture', () => {
-  it('has a line for each system in each of six panels, and says how much a point is', () => {
+  it('has a line for each system in each of six panels, and labels each point with its value', () => {
     const picture = growthPicture(
       growth((name, value) => ({ seaworthy: figures(50_000 / value, 12), etcd: figures(4321 / value, 60) })),
       'a <machine>',
@@ -33,7 +33,7 @@ describe('growthPicture', () => {
     expect(picture).not.toMatch(/NaN|Infinity|undefined/);
   });
 
-  it.each([0, NaN, Infinity])('leaves out a system that did not get anything done (%d)', (figure) => {
+  it.each([0, NaN, Infinity])('leaves out a system that completed no operations (%d)', (figure) => {
     const picture = growthPicture(
       growth(() => ({ seaworthy: figures(1000, 10), etcd: figures(figure, figure) })),
       '',

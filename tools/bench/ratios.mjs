@@ -2,7 +2,7 @@ import { round, sum } from '@seaworthy/test-support';
 
 import { pairedRatio } from './report.mjs';
 
-/** What is compared, and whether more of it is better. */
+/** The figures that are compared, and whether a higher value is better. */
 const LOAD_FIGURES = [
   { figure: 'perSecond', name: 'operations/s', more: true },
   { figure: 'serverMicros', name: 'server CPU per operation', more: false },
@@ -15,8 +15,9 @@ export const QUIET_FIGURES = [
 ];
 
 /**
- * A line for each figure of each load, against the other checkout in the same rounds. A `gain` above 1 is better. A load
- * in which operations of this checkout failed is worse, however fast.
+ * Returns a line for each figure of each load, which compares this checkout with the other checkout in the same rounds.
+ * A `gain` above 1 means that this checkout is better. A load in which operations of this checkout failed counts as
+ * worse, however fast it was.
  */
 export function compareWithOther(rows, tolerance, figures = LOAD_FIGURES) {
   return rows.flatMap((row) =>
@@ -40,12 +41,15 @@ export function compareWithOther(rows, tolerance, figures = LOAD_FIGURES) {
   );
 }
 
-/** Parts count their errors by round, loads by code. */
+/** The total number of errors. Parts list their errors by round, and loads list them by error code. */
 function errorCount({ errors = {} }) {
   return sum(errors.all ?? Object.values(errors));
 }
 
-/** The lines that are worse in both measurements. One alone may be chance: processes differ by a tenth for their whole life. */
+/**
+ * Returns the lines that are worse in both measurements. A single bad measurement may be chance, because identical
+ * processes can differ in speed by a tenth throughout their lifetime.
+ */
 export function confirmedRegressions(first, second) {
   const isWorse = ({ verdict }) => verdict === 'WORSE';
   const wasWorse = (line) =>

@@ -26,7 +26,7 @@ describe('compareWithOther', () => {
   };
   const verdicts = (...figures) => compare(...figures).map(({ verdict }) => verdict);
 
-  it('takes the median of the ratios of rounds, not the ratio of medians', () => {
+  it('uses the median of the per-round ratios, not the ratio of the medians', () => {
     expect(compare([50, 100, 60])[0]).toMatchObject({ figure: 'operations/s', gain: 0.5 });
   });
 
@@ -55,11 +55,11 @@ describe('compareWithOther', () => {
     expect(verdicts(perSecond, serverMicros)).toEqual(expected);
   });
 
-  it('calls a load with failed operations worse', () => {
+  it('rates a load with failed operations as worse', () => {
     expect(verdicts([200, 800, 200], [5, 5, 5], { busy: 1 })).toEqual(['WORSE', 'WORSE']);
   });
 
-  it('confirms only what is worse twice', () => {
+  it('confirms a regression only if the figure is worse in both measurements', () => {
     const slow = compare([50, 200, 50]);
     expect(confirmedRegressions(slow, slow)).toEqual([slow[0]]);
     expect(confirmedRegressions(slow, compare([100, 400, 100], [20, 20, 20]))).toEqual([]);
@@ -89,7 +89,7 @@ describe('compareWithOther, of a quiet cluster', () => {
     expect(compare(changes).map(({ verdict }) => verdict)).toEqual(expected);
   });
 
-  it('confirms only the figure that is worse twice', () => {
+  it('confirms only the figure that is worse in both measurements', () => {
     const confirmed = confirmedRegressions(
       compare({ percent: 3, p50: 2 }),
       compare({ percent: 3, MiB: 300 }),
@@ -99,7 +99,7 @@ describe('compareWithOther, of a quiet cluster', () => {
 });
 
 describe('compareWithTargets', () => {
-  it('says of what was measured whether the target is reached', () => {
+  it('reports for each measured figure whether it reaches its target', () => {
     const found = compareWithTargets({ loads: [row], events: { memory: { 'bytes per key': 2000 } } });
     expect(found).toEqual([
       {
@@ -124,7 +124,7 @@ describe('compareWithTargets', () => {
     [0, true],
     [1, false],
   ])(
-    'names the version of etcd, and with %d errors finds that the target is reached: %s',
+    'names the version of etcd, and with %d errors reports reached: %s',
     (errors, reached) => {
       const measured = new Rounds();
       const shape = 'etcdctl check perf --load l';

@@ -1,6 +1,9 @@
 import { median, round, sum } from '@seaworthy/test-support';
 
-/** The median of the ratios of the rounds, which were measured one right after the other; undefined where one lacks. */
+/**
+ * The median of the per-round ratios between two systems, which were measured back to back in each round. Undefined if
+ * either system lacks the figure.
+ */
 export function pairedRatio(row, figure, system, other) {
   const [above, below] = [row?.systems[system]?.[figure], row?.systems[other]?.[figure]];
   if (above === undefined || below === undefined) return undefined;

@@ -1,4 +1,5 @@
-// Shows that the benchmarks still run: each once and briefly, in a built checkout. Ends with 1 if any has failed.
+// Checks that the benchmarks still work, by running each once and briefly in a built checkout. Exits with 1 if any
+// benchmark fails.
 // node tools/bench/run-short.mjs [NAME…]
 import { spawnSync } from 'node:child_process';
 
@@ -7,7 +8,7 @@ import { SHORT_RUNS } from './short-runs.mjs';
 
 const names = process.argv.slice(2);
 const runs = Object.fromEntries(Object.entries(SHORT_RUNS).map((run) => [run[0], run]));
-// The benchmark of the storage reads 64 MiB of the log that it opens.
+// The storage benchmark reads 64 MiB of the log that it opens, so the log must be larger than that.
 const env = { ...process.env, SEAWORTHY_BENCH_OPEN_MIB: '80' };
 const outcomes = [];
 

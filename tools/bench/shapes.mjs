@@ -1,5 +1,5 @@
-// What the systems are loaded with. A shape is a plan for `runLoad` with a name, and the systems that it leaves out. The
-// shapes of a group are measured on the same clusters, which begin empty.
+// The loads for the benchmarks. A shape consists of a name, a plan for `runLoad`, and a list of systems that it skips.
+// The shapes of a group are measured on the same clusters, which start empty.
 
 const KEYS = 10_000;
 const IN_FLIGHT = [1, 8, 64, 256, 1000];
@@ -9,14 +9,14 @@ const KIB = 1024;
 const MOST_OPEN = 8192;
 
 const flights = (name, ...steps) => steps.map((inFlight) => `${name} 256 B, ${inFlight} in flight`);
-/** What `--only` selects by one word. */
+/** The named sets of shapes that `--only` can select. */
 const SETS = {
   targets: [
     ...flights('put', 1, 64, 1000),
     ...flights('linearizable get', 1),
     'transactions of 3 operations',
   ],
-  // ZooKeeper and NATS take part in these.
+  // These loads also run on ZooKeeper and NATS.
   basic: [
     ...flights('put', 1, 64, 1000),
     ...flights('linearizable get', 1, 64, 1000),
@@ -42,7 +42,7 @@ function shape(name, plan, { quick = false, without = [], ...more } = {}) {
   return { name, sets, quick, without, plan: { keys: KEYS, connections: 1, ...plan }, ...more };
 }
 
-/** How `name` does with each number of operations in flight, all on one connection. */
+/** Creates a shape of the load `name` for each number of operations in flight, all on one connection. */
 function ladder(name, plan, { steps = IN_FLIGHT, quick = [], ...more } = {}) {
   return steps.map((inFlight) =>
     shape(
@@ -64,7 +64,10 @@ const get = { mix: { get: 1 }, valueBytes: 256 };
 const localGet = { mix: { 'get-serializable': 1 }, valueBytes: 256 };
 const writesOnly = { without: ['floor'] };
 
-/** As `etcdctl check perf` does it: the clients, each with a connection, put 1 KiB under 256-byte keys at a rate. */
+/**
+ * Imitates `etcdctl check perf`: each client has its own connection, and the clients put 1 KiB values under 256-byte
+ * keys at a fixed rate.
+ */
 function checkPerf(load, rate, clients) {
   const plan = { ...bigPut, keyBytes: 256, keys: 1_000_000, rate, inFlight: clients, connections: clients };
   return shape(`check perf ${load}: ${rate} puts/s by ${clients} clients`, plan, writesOnly);
@@ -75,7 +78,8 @@ export const GROUPS = [
     name: 'puts and gets',
     shapes: [
       ...ladder('put 256 B', put, { quick: [1, 64, 1000] }),
-      // Right behind what it is the half of: an hour of a virtual machine has slow and fast minutes.
+      // This comes directly after the load that measures the maximum rate, because the speed of a virtual machine
+      // varies from minute to minute.
       shape(
         'put 256 B at half of the maximum rate',
         { ...put, inFlight: MOST_OPEN },

@@ -1,4 +1,4 @@
-/** The arguments with which each benchmark ends soon. Such a run measures nothing. */
+/** The arguments that make each benchmark finish quickly. Such a run is too short to measure anything. */
 export const SHORT_RUNS = {
   bundle: '',
   check: '--short --against ..',
@@ -9,7 +9,7 @@ export const SHORT_RUNS = {
   profile: '--seconds 0.5',
   results: '--keys 2000 --rounds 1',
   run: '--nodes 3 --time-limit 12s --nemesis kill',
-  // Stores of equal size, because this benchmark fails if the second one is much slower.
+  // Both stores have the same size, because this benchmark fails if the second store is much slower.
   scaling: '--keys 1000,1000 --leases 5,5 --watches 5,5 --users 5,5 --jobs 0.01,0.01',
   security: '--rounds 1 --seconds 0.2',
   sites: '--short',

@@ -8,10 +8,10 @@ const below = (limit) => ({ text: `< ${limit}`, holds: (value) => value < limit 
 const NONE = { text: 'none', holds: () => undefined };
 
 const rowOf = ({ loads, parts = [] }, shape) => [...loads, ...parts].find((row) => row.shape === shape);
-/** A load counts its errors by code, and a part by round. */
+/** The total number of errors. A load lists its errors by error code, and a part lists them by round. */
 const errorsOf = ({ errors = {} }) => sum(errors.all ?? Object.values(errors));
 
-/** One figure of a row, against that of another system in the same rounds. */
+/** Compares one figure of a row with the same figure of another system in the same rounds. */
 const ratio =
   (shape, figure, other, system = 'seaworthy') =>
   (report) => {
@@ -50,7 +50,10 @@ const PUT = 'put 256 B, 1 in flight';
 const GET = 'linearizable get 256 B, 1 in flight';
 const WATCHERS = 'one change to 1,000 watchers';
 
-/** What this project wants to reach: ratios on one machine in one run, or bounds that follow from its settings. */
+/**
+ * The project's performance targets. Each is either a ratio measured on one machine in one run, or a bound that follows
+ * from the server's settings.
+ */
 const TARGETS = [
   ['restart of one node, ms', atMost(5), ratio('restart', 'ms', 'node')],
   ['restart of one node, ms', NONE, ratio('restart', 'ms', 'etcd')],
@@ -122,7 +125,10 @@ const TARGETS = [
   ['memory per key of 64 B with 256 B, bytes', atMost(1024), event('memory', 'bytes per key')],
 ];
 
-/** A line for each target that the report has figures for. One whose operations failed is not reached, however fast. */
+/**
+ * Returns a line for each target that the report has figures for. A target counts as missed if any of its operations
+ * failed, however fast they were.
+ */
 export function compareWithTargets(report) {
   return TARGETS.flatMap(([measure, { text, holds }, read]) => {
     const found = read(report);

@@ -3,17 +3,20 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 import { sum } from '@seaworthy/test-support';
 
-/** Of /proc/PID/stat; the same on every Linux that Node.js runs on. */
+/** The unit of the times in /proc/PID/stat. It is the same on every Linux that Node.js runs on. */
 const TICKS_PER_SECOND = 100;
 const USER_TICKS = 11;
 const SYSTEM_TICKS = 12;
 
-/** CPU time that a process has used, all threads, in seconds; to 10 ms. */
+/** The CPU seconds that all threads of a process have used, with a resolution of 10 ms. */
 export function cpuSeconds(pid) {
   return secondsIn(`/proc/${pid}/stat`);
 }
 
-/** CPU time of the threads that a process has now, in seconds; to the nanosecond, which an idle process needs. */
+/**
+ * The CPU seconds of a process's current threads, with a resolution of a nanosecond, which is needed to measure an idle
+ * process.
+ */
 export function exactCpuSeconds(pid) {
   const nanoseconds = readdirSync(`/proc/${pid}/task`).map((thread) =>
     parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8')),
@@ -31,7 +34,7 @@ function secondsIn(file) {
   return (Number(fields[USER_TICKS]) + Number(fields[SYSTEM_TICKS])) / TICKS_PER_SECOND;
 }
 
-/** CPU time of the whole machine since it started, in seconds: of all cores, and that in which they were not idle. */
+/** The CPU seconds of all cores since the machine started, both in total and excluding idle time. */
 export function machineSeconds() {
   const [user, nice, system, idle, waiting, ...interrupts] = readFileSync('/proc/stat', 'utf8')
     .split('\n')[0]

@@ -3,7 +3,10 @@ import { inDirectory } from '@seaworthy/test-support/servers';
 import { findEtcd } from './clusters/etcd.mjs';
 import { describeMachine, machineLine } from './machine.mjs';
 
-/** As {@link inDirectory}, and says first what machine this is, and which etcd: the one named, or the installed one. */
+/**
+ * Like {@link inDirectory}, but first prints a description of the machine and the version of etcd. It uses the etcd in
+ * `programs`, or else the installed etcd.
+ */
 export function withWorkplace(parent, measure, programs = {}) {
   return inDirectory(parent, async (directory) => {
     const machine = describeMachine(directory);

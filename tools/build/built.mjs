@@ -1,5 +1,6 @@
-// Tells whether what a script of a package has made is as new as the sources, so that packing need not run it again.
-// In a package's folder: `node built.mjs record SCRIPT` after the script, and `node built.mjs ensure SCRIPT…` before packing.
+// Checks whether the output of a package's script is up to date with the sources, so that packing need not run the
+// script again. In a package's folder, run `node built.mjs record SCRIPT` after the script, and `node built.mjs ensure
+// SCRIPT…` before packing.
 import { execSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -7,9 +8,12 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-/** A record lies among the outputs of its script, so that it is deleted, and restored from nx's cache, with them. */
+/**
+ * Each record is stored among the outputs of its script, so that it is deleted together with them, and restored
+ * together with them from nx's cache.
+ */
 const RECORDS = { build: 'dist/sources.tsbuildinfo', bundle: 'bundle/sources.tsbuildinfo' };
-/** What a build reads outside the packages. */
+/** The files outside the packages that a build reads. */
 const SHARED = ['package-lock.json', 'tsconfig.base.json', 'tools/build/command'];
 const SHARED_BY_BUNDLES = ['docker/Dockerfile', 'docker/image'];
 const NO_SOURCE = /^(?:node_modules|dist)$|^\.|\.(?:test\.ts|generated\.ts|md|tsbuildinfo|tgz)$/;
@@ -30,7 +34,7 @@ function hashOfSources(directory, script) {
   return hash.digest('hex');
 }
 
-/** The commands of a package are bundles, which hold the code of its dependencies. */
+/** Includes the dependencies of a package, because its commands are bundles that contain their code. */
 function withDependencies(directory) {
   const { dependencies = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   const own = Object.keys(dependencies).filter((name) => name.startsWith('@seaworthy/'));
@@ -40,7 +44,10 @@ function withDependencies(directory) {
   ]);
 }
 
-/** At the top of a package, only `src` is entered: the other folders are published as they are, or not at all. */
+/**
+ * In the root of a package, the only folder that is searched is `src`. The other folders are either published unchanged
+ * or not published at all.
+ */
 function sourcesAt(path) {
   if (!statSync(path).isDirectory()) return [path];
   const isPackage = existsSync(join(path, 'package.json'));

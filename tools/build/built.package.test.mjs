@@ -10,14 +10,14 @@ import { isBuilt } from './built.mjs';
 
 const BUILT = fileURLToPath(new URL('built.mjs', import.meta.url));
 
-it('packs a built package without building it again', () => {
+it('npm pack does not rebuild a package that is already built', () => {
   const cwd = fileURLToPath(new URL('../../packages/kv-server', import.meta.url));
   const output = execFileSync('npm', ['pack', '--dry-run'], { cwd, encoding: 'utf8', stdio: 'pipe' });
   expect(output).toContain('.tgz');
   expect(output).not.toMatch(/tsc -b|node bundle\.mjs/);
 });
 
-it('takes a build for outdated once the sources of a dependency have changed', () => {
+it('a build counts as outdated once the sources of a dependency have changed', () => {
   const packages = mkdtempSync(join(tmpdir(), 'seaworthy-built-'));
   onTestFinished(() => rmSync(packages, { recursive: true }));
   for (const [name, dependencies] of [

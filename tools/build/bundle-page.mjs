@@ -1,16 +1,17 @@
-// Bundles the browser side of a page, a script and a style sheet, into a TypeScript file that holds both as text, so
-// that installed packages need no bundler. `npm ci` and every build make it anew.
+// Bundles the script and the style sheet of a page into a TypeScript file that holds both as text, so that installed
+// packages need no bundler. `npm ci` and every build regenerate the file.
 import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { build } from 'esbuild';
 
 /**
- * Writes `target`; with `--check` it only says, by the exit code, whether the file is fresh.
+ * Writes `target`. With `--check`, it only reports through the exit code whether the file is up to date.
  *
- * @param {{ root: string, page: string, target: string, command: string, hashes?: boolean }} options directory of the
- * package; that of `main.ts` and `page.css` in it; the file to be written; what makes it, for messages; whether to write
- * hashes for a Content-Security-Policy, too.
+ * @param {{ root: string, page: string, target: string, command: string, hashes?: boolean }} options `root` is the
+ * directory of the package, and `page` is the folder in it that holds `main.ts` and `page.css`. `target` is the file to
+ * write. `command` is the command that generates it, for use in messages. `hashes` says whether to write hashes for a
+ * Content-Security-Policy too.
  */
 export async function bundlePage({ root, page, target, command, hashes = false }) {
   const parts = await bundleParts(join(root, page));

@@ -50,13 +50,13 @@ describe('a launched bundle', () => {
     await bundleLaunched(join(directory, 'packages/tool'), join(directory, 'packages/tool/dist/command'));
   }
 
-  it('gives way to modules that were compiled later', async () => {
+  it('runs the compiled modules instead if they are newer than the bundle', async () => {
     await build();
     compile(`console.log('new');`);
     expect(launch()).toEqual(printing('new'));
   });
 
-  it('keeps its cache, but does not take it for that of another program of the same length', async () => {
+  it('reuses its cache, but not for a different program of the same length', async () => {
     await build();
     launch();
     const { ino } = fs.statSync(caches()[0]);
@@ -83,28 +83,28 @@ describe('a launched bundle', () => {
     expect(fs.statSync(file).ino).not.toBe(ino);
   });
 
-  it('runs without a cache where there can be none, or none is wanted', async () => {
+  it('runs without a cache if it cannot store one, or if the cache is disabled', async () => {
     await build();
     for (const env of [{ HOME: write('file', '') }, { HOME: '' }, { NODE_DISABLE_COMPILE_CACHE: '1' }])
       expect(launch(env)).toEqual(printing('old'));
     expect(caches()).toEqual([]);
   });
 
-  it.skipIf(process.geteuid?.() !== 0)('leaves nothing in the home of another user', async () => {
+  it.skipIf(process.geteuid?.() !== 0)('writes nothing into the home directory of another user', async () => {
     await build();
     fs.chownSync(directory, 12345, 12345);
     expect(launch()).toEqual(printing('old'));
     expect(fs.existsSync(join(directory, '.cache'))).toBe(false);
   });
 
-  it("loads one of Node's modules when it is used", async () => {
+  it('loads a built-in module of Node only when it is first used', async () => {
     await build(`import { isWorker } from 'node:cluster';
       const isLoaded = () => process.moduleLoadList.includes('NativeModule cluster');
       console.log(isLoaded(), isWorker, isLoaded());`);
     expect(launch()).toEqual(printing('false false true'));
   });
 
-  it('fails as a module does, and names the function and the line', async () => {
+  it('fails with the same exit codes as an ES module, and its stack trace names the function and the line', async () => {
     await build(`function broken() { throw new Error('no'); } await null; broken();`);
     const { status, stderr } = launch();
     expect(status).toBe(1);
@@ -129,7 +129,7 @@ describe('the bundled porcupine', () => {
     ]);
   };
 
-  it('checks in threads', () => {
+  it('can check a history in worker threads', () => {
     expect(check('--model', 'kv', '--workers', '2')).toMatchObject({ status: 1, stderr: '' });
   });
 

@@ -1,5 +1,5 @@
-// Makes what `chaos:test` runs, and nothing else: the JavaScript of the packages, and the bundles of the server. A later
-// `tsc -b` still checks the types of what was compiled here.
+// Builds only what `chaos:test` runs: the JavaScript of the packages, and the bundles of the server. A later `tsc -b`
+// still type-checks the code that was compiled here.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

@@ -18,7 +18,7 @@ const PROGRAMS = {
   ],
 };
 
-/** The TypeScript files that the entry points, the command and the programs of a package lead to. */
+/** The TypeScript files that are reachable from the entry points, the command and the programs of a package. */
 function usedSources(name) {
   const read = (path) => readFileSync(join(PACKAGES, name, path), 'utf8');
   const entryPoints = [...read('package.json').matchAll(/"\.\/(src\/[^"]+\.ts)"/g)].map(([, path]) => path);
@@ -37,12 +37,12 @@ describe.each(readdirSync(PACKAGES))('the package %s', (name) => {
   const published = publishedFiles(join(PACKAGES, name));
   const used = usedSources(name);
 
-  it('publishes the sources that it uses, and the script of a page only compiled', () => {
+  it('publishes exactly the sources that it uses, except for generated files', () => {
     const sources = published.filter((path) => /^src\/.*\.ts$/.test(path));
     expect(sources).toEqual(used.filter((path) => !path.endsWith('.generated.ts')).sort());
   });
 
-  it('publishes no compiled code of other sources', () => {
+  it('publishes no compiled code of unused sources', () => {
     const unused = published
       .filter((path) => /^dist\/.*\.js$/.test(path))
       .map((path) => path.replace(/^dist(.*)\.js$/, 'src$1.ts'))

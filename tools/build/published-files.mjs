@@ -1,4 +1,5 @@
-// Lists what a package publishes, from `files` in its manifest. It gives the answer of `npm pack` without making the archive.
+// Lists the files that a package publishes, according to `files` in its manifest. It gives the same list as `npm pack`,
+// without making the archive.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 

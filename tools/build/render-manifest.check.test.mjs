@@ -7,7 +7,7 @@ import { renderManifest } from './render-manifest.mjs';
 const hasHelm = spawnSync('helm', ['version']).status === 0;
 
 it.skipIf(!hasHelm)(
-  'docker/kubernetes.yaml is rendered from the chart; `npm run generate` renews it',
+  'docker/kubernetes.yaml matches the rendered chart (`npm run generate` updates it)',
   async () => {
     await expect(renderManifest()).toMatchFileSnapshot('../../docker/kubernetes.yaml');
   },

@@ -19,7 +19,7 @@ const HEAD = `# A cluster of three nodes, with a volume each. First set \`image\
 
 /** The text of the plain manifest. */
 export function renderManifest() {
-  // Users replace only the manifest's image, and Kubernetes must be allowed to pull theirs.
+  // Users change only the image in the manifest, so the pull policy must allow Kubernetes to pull their image.
   const values = 'peerSecret.existingSecret=seaworthy-peers,image.pullPolicy=IfNotPresent';
   const args = ['template', 'seaworthy', path('chart'), '--set', values];
   const rendered = execFileSync('helm', args, { encoding: 'utf8' });

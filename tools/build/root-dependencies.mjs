@@ -1,5 +1,5 @@
-// The package `seaworthy` holds all others, so it depends on whatever they depend on. This program writes that into the root's
-// package.json; `npm install` then brings the lock file up to date.
+// The package `seaworthy` contains all other packages, so it needs all of their dependencies. This program writes those
+// dependencies into the root's package.json. Run `npm install` afterwards to update the lock file.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
@@ -13,7 +13,10 @@ export function readPackages() {
   return readdirSync(new URL('packages', ROOT)).map((name) => readManifest(`packages/${name}/package.json`));
 }
 
-/** What `packages` need from outside, by name. Throws where two of them want different versions: the root can name only one. */
+/**
+ * The external dependencies of `packages`, by name. Throws if two packages want different versions of a dependency,
+ * because the root can list only one version.
+ */
 export function dependenciesOf(packages) {
   const own = new Set(packages.map(({ name }) => name));
   const ranges = new Map();

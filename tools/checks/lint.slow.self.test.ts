@@ -21,7 +21,7 @@ async function write(path: string, code: string): Promise<string> {
   return file;
 }
 
-/** The rules of ESLint that `code` breaks when it stands in `path`. */
+/** The ESLint rules that `code` violates when it is placed at `path`. */
 async function broken(path: string, code: string): Promise<string[]> {
   const file = await write(path, code);
   const [result] = await new ESLint({
@@ -31,8 +31,8 @@ async function broken(path: string, code: string): Promise<string[]> {
   return [...new Set(result?.messages.map(({ ruleId }) => ruleId ?? 'fatal'))].sort();
 }
 
-describe('lint guards the shape', () => {
-  it('the protocol knows no clock, chance, promise or port', async () => {
+describe('the lint rules that guard the architecture', () => {
+  it('the Raft protocol may not use clocks, randomness, promises or I/O ports', async () => {
     const code = `import { systemClock } from '../system/clock.ts';
       export async function f(): Promise<number> {
         await Promise.resolve();
@@ -72,26 +72,26 @@ describe('lint guards the shape', () => {
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
-  it("the general runner of chaos does not name the server's variables", async () => {
+  it("the general runner of chaos may not use the server's environment variables", async () => {
     const code = `export const folder = process.env['SEAWORTHY_DATA_DIR'];\n`;
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([
       'no-restricted-syntax',
     ]);
   });
 
-  it('an object literal is not spread into an object', async () => {
+  it('an object literal may not be spread into an object', async () => {
     const code = `export const options = { ...{ a: 1 }, b: 2 };\n`;
     expect(await broken('packages/core/src/lint-probe.ts', code)).toEqual(['seaworthy/no-spread-literal']);
   });
 
-  it('chaos starts processes in one place', async () => {
+  it('chaos may start processes in only one module', async () => {
     const code = `export { spawn } from 'node:child_process';\n`;
     expect(await broken('packages/chaos/src/seaworthy/system/lint-probe.ts', code)).toEqual([
       '@typescript-eslint/no-restricted-imports',
     ]);
   });
 
-  it('the client library uses nothing of Node.js', async () => {
+  it('the client library may not use Node.js APIs', async () => {
     const code = `import { EOL } from 'node:os';\nexport const f = (): Uint8Array => Buffer.from(EOL);\n`;
     expect(await broken('packages/client/src/keys/lint-probe.ts', code)).toEqual([
       '@typescript-eslint/no-restricted-imports',
@@ -99,7 +99,7 @@ describe('lint guards the shape', () => {
     ]);
   });
 
-  it('code on a node reaches time and disk through ports', async () => {
+  it('code that runs on a node must access the clock and the disk through ports', async () => {
     const code = `import { readFileSync } from 'node:fs';
       export const f = (): string => readFileSync(String(performance.now()), 'utf8');`;
     for (const path of [
@@ -124,7 +124,7 @@ describe('lint guards the shape', () => {
     expect(await broken(`packages/kv-server/src/${folder}/lint-probe.ts`, code)).toEqual(rules);
   });
 
-  it('no promise floats, and a switch names every case', async () => {
+  it('floating promises are forbidden, and a switch must be exhaustive', async () => {
     const code = `export function f(x: 'a' | 'b'): number {
         Promise.resolve(1);
         switch (x) {

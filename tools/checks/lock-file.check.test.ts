@@ -25,15 +25,16 @@ function resolve(path: string, name: string): Locked | undefined {
   return packages[`${path}/node_modules/${name}`] ?? resolve(path.replace(/\/?[^/]+$/, ''), name);
 }
 
-it('has a hash of every package, and names no registry', () => {
+it('the lock file has a hash for every package, and names no registry', () => {
   const wrong = downloaded.filter(
     ([, { integrity, resolved }]) => integrity === undefined || resolved !== undefined,
   );
   expect(wrong.map(([path]) => path)).toEqual([]);
 });
 
-// npm leaves an optional package out in silence if it cannot get it, and `npm ci` on that platform then lacks the binary.
-it('has the binaries of every platform', () => {
+// npm silently omits an optional package that it cannot download. `npm ci` on that package's platform would then lack
+// the binary.
+it('the lock file has the binaries for every platform', () => {
   const missing = downloaded.flatMap(([path, { optionalDependencies = {} }]) =>
     Object.entries(optionalDependencies).filter(([name, range]) => {
       const version = resolve(path, name)?.version;

@@ -6,13 +6,13 @@ import { it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
-/** A run of seconds, which shows that a nightly program still works. */
+/** A run that takes only seconds, and shows that a nightly program still works. */
 interface ShortCase {
   readonly args: string;
   readonly prints: RegExp;
   /** The kind of its test file. Default `docker`; only tests of the kind `package` may use the npm registry. */
   readonly kind?: 'docker' | 'package';
-  /** The programs without which the case is skipped. */
+  /** The programs that the case needs. It is skipped if any of them is missing. */
   readonly needs?: readonly string[];
   /** Default: five minutes. */
   readonly timeoutMs?: number;
@@ -20,10 +20,11 @@ interface ShortCase {
   readonly exitCodes?: readonly number[];
 }
 
-/** By nx target. `chaos:test` has its short runs in the stage `system`. */
+/** The short cases, keyed by nx target. The short runs of `chaos:test` are in the CI stage `system` instead. */
 export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'chaos:conformance': { args: 'namespaces --only ^pause.is', prints: /^ok namespaces: pause/m },
-  // The tests beside it disturb latencies and elections, so it may fail for those reasons, and for no other.
+  // Tests that run at the same time disturb latencies and elections. This case may fail for those two reasons, but for
+  // no other.
   'chaos:hostile': {
     args: '--time-limit 20s --only long-keys --seed 1',
     prints:
@@ -37,7 +38,8 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
     needs: ['mariadbd', 'mariadb'],
   },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
-  // It takes the image's Node.js from the registry. Its load has a fixed size, so a busy machine needs longer.
+  // This program downloads the image's version of Node.js from the registry. Its load has a fixed size, so it takes
+  // longer on a busy machine.
   'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 1_470_000 },
   'tools:memory': {
     args: '--only clients --node 24 --tls off --steps native.fan-out',
@@ -47,7 +49,8 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'tools:seed-search': { args: 'chaos-bugs --only quorum-of-half', prints: /^1 of 1 caught/m },
   'tools:upgrade': { args: '--from ..', prints: /none failed, each once/ },
 
-  // The least work of these takes minutes, so tests in their folders try their parts. Here they load all their modules.
+  // Even the smallest real run of these programs takes minutes, so the tests in their folders test their parts instead.
+  // These cases only check that all of their modules load.
   'tools:kubernetes': { args: '--only none', prints: /--only: expected some of/, exitCodes: [64] },
   'tools:site-build': { args: '--port none', prints: /--port: expected a port/, exitCodes: [1] },
   'tools:toolchains': { args: 'none', prints: /^usage: .*node-22/m, exitCodes: [2] },
@@ -65,7 +68,7 @@ export function testShortCases(wanted: ShortCase['kind']): void {
     ) => {
       skip(needs.some((name) => spawnSync(name, ['--version']).error !== undefined));
       const [project, script = ''] = target.split(':');
-      // Without nx, which would restore the build while other tests read it.
+      // Run without nx, which would restore the build from its cache while other tests are reading it.
       const command = [
         'run',
         script,

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 export const root = fileURLToPath(new URL('../..', import.meta.url));
 export const read = (file: string): string => readFileSync(join(root, file), 'utf8');
 
-/** The files of the repository, also those not yet committed, but nothing that is built. */
+/** The files of the repository, including uncommitted files but excluding build output. */
 export const files = listFiles()
   .split('\0')
   .filter((file) => file !== '' && existsSync(join(root, file)));

@@ -25,7 +25,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'];
 /** Above the seeds that tests and documents name, and within the signed 32 bits that fast-check uses. */
 const RANDOM_SEEDS = [1_000_000, 2_000_000_000];
 
-/** For each part, the commands that it runs. A name is that of the log which a failure leaves. */
+/** The commands that each part runs. A command's `name` is the name of the log file that is written if it fails. */
 const PARTS = {
   seeds: ({ seed, count = 5000 }) => {
     const flags = ['--env', 'sim', '--seeds', `${seed}..${seed + count - 1}`, '--store', STORE];
@@ -80,16 +80,20 @@ function plantBugs(name, ids) {
   return ['npm', 'run', 'bugs', '--workspace', `packages/${name}`, '--', ...ids];
 }
 
-/** Runs a command, after printing the line that replays it. A failure keeps its log; one at the deadline ends the search. */
+/**
+ * Prints the command line for replaying a command, and runs the command. If it fails, its log is kept. If it is still
+ * running at the deadline, the whole search ends.
+ */
 async function run({ name, words, env = {} }, end) {
   const line = [...Object.entries(env).map((pair) => pair.join('=')), ...words].join(' ');
   console.log(`\n> ${line}`);
-  // npm sets INIT_CWD to where it was called, and the chaos command resolves paths from there.
+  // npm sets INIT_CWD to the directory in which it was called, and the chaos command resolves paths relative to that
+  // directory.
   const options = { cwd: ROOT, env: { ...process.env, INIT_CWD: ROOT, ...env }, detached: true };
   const command = new TestProcess(words[0], words.slice(1), options);
   command.child.stdout.pipe(process.stdout);
   command.child.stderr.pipe(process.stderr);
-  // The command has a process group of its own, so that the workers below npm can be ended with it.
+  // The command has its own process group, so that the workers that npm starts can be stopped together with it.
   const signalAll = (signal) => process.kill(-command.child.pid, signal);
   const interrupt = (signal) => {
     signalAll(signal);

@@ -7,7 +7,7 @@ process.chdir(fileURLToPath(new URL('../..', import.meta.url)));
 
 const nx = ['node_modules/nx/dist/bin/nx.js', 'show', 'projects', '--affected', '--json'];
 const affected = JSON.parse(execFileSync(process.execPath, [...nx, ...process.argv.slice(2)]));
-// The tests of the manual, and of all else that belongs to no package, are in `tools`.
+// `tools` holds the tests of the manual, and of everything else that belongs to no package.
 const folders = new Set(
   affected.map((name) => (existsSync(`packages/${name}`) ? `packages/${name}/` : 'tools/')),
 );

@@ -19,7 +19,7 @@ interface Step {
   readonly command: string;
 }
 
-/** The test files that the root's configuration finds, once for each of its projects that runs them. */
+/** The test files that the root's Vitest configuration finds. A file is listed once for each project that runs it. */
 let listed: TestFile[];
 
 beforeAll(async () => {
@@ -75,7 +75,7 @@ it('every test file is in exactly one tier', () => {
   expect(listed.map(({ file }) => resolve(file)).sort()).toEqual(testFilesIn(root).sort());
 });
 
-it('a test file is in the project quick unless its name has a kind', () => {
+it('a test file is in the project "quick" unless its name has a kind suffix', () => {
   const hasKind = (file: string): boolean => basename(file).split('.').length > 3;
   expect(listed.filter(({ file, projectName }) => hasKind(file) === (projectName === 'quick'))).toEqual([]);
 });
@@ -103,18 +103,18 @@ describe.skipIf(process.platform === 'win32')('the stages of CI', () => {
     );
   });
 
-  it('have no step that selects no test file', () => {
+  it('have no test step that matches no test file', () => {
     const steps = stepsOf(allStages).filter(({ command }) => command.includes('--project'));
     expect(steps.filter((step) => !listed.some((file) => runs(step, file)))).toEqual([]);
   });
 
-  it('run every test file on a tag, and every step except those of the stage release', () => {
+  it('run every test file for a tag, and every step except the steps of the stage "release"', () => {
     expect(read('.github/workflows/release.yml')).toContain('uses: ./.github/workflows/ci.yml');
     expect(filesLeftOutBy(stagesOfTag)).toEqual([]);
     expect(stepsLeftOutBy(stagesOfTag)).toEqual(namesOfSteps(['release']));
   });
 
-  it('leave only the stage tooling and a second run of the operations out of a release', () => {
+  it('skip only the stage "tooling" and the second run of the operations scenario during a release', () => {
     expect(filesLeftOutBy(stagesOfRelease)).toEqual(listed.filter((file) => file.projectName === 'tooling'));
     expect(new Set(stepsLeftOutBy(stagesOfRelease))).toEqual(
       new Set([...namesOfSteps(['tooling']), 'operations in containers']),
@@ -138,7 +138,7 @@ it('the pattern of nightly tests in .ci/passed.sh matches exactly the files of t
   expect(listed.filter(({ file, projectName }) => pattern.test(file) !== isNightly(projectName))).toEqual([]);
 });
 
-it('the manual names every kind', () => {
+it('the manual names every kind of test file', () => {
   const page = read('docs/internals/testing.md');
   const kinds = new Set(listed.flatMap(({ file }) => basename(file).split('.').slice(1, -2)));
   expect([...kinds].filter((kind) => !page.includes(`\`*.${kind}.`))).toEqual([]);

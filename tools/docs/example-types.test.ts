@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The repository does not install these, so they have the type `any`. */
+/** The repository does not install these drivers, so they have the type `any`. */
 const DRIVERS = [
   '@nats-io/*',
   'amqplib',

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 
 import { commandArgs } from '@seaworthy/test-support';
 
-/** Writes `seaworthy` and `seaworthy-server` into a new directory. The first gets a timeout that suits a busy machine. */
+/**
+ * Writes the commands `seaworthy` and `seaworthy-server` into a new directory. `seaworthy` gets a timeout that is long
+ * enough for a busy machine.
+ */
 export async function installCommands(directory: string): Promise<void> {
   await mkdir(directory, { recursive: true });
   for (const name of ['seaworthy', 'seaworthy-server'] as const) {

@@ -24,11 +24,11 @@ describe('the simulation of the job queue', () => {
   const listed = ManualPage.read('../packages/replica/examples/job-queue/README.md').section('Five mistakes');
   const rows = listed.rows().map(([name, , found]) => [...codeSpans(name), ...codeSpans(found)]);
 
-  it('has all its mistakes in the README', () => {
+  it('has a README that lists all of its planted mistakes', () => {
     expect(listed.names()).toEqual(Object.keys(MISTAKES).sort());
   });
 
-  it.each(rows)('finds %s as %s, and says what is wrong', async (name, property) => {
+  it.each(rows)('reports the mistake %s as a violation of %s, and explains what is wrong', async (name, property) => {
     const { code, output } = await run('plant.mjs', name);
     expect(code, output).toBe(1);
     expect(output).toMatch(new RegExp(`Found with seed \\d+ \\(${property}\\)`));

@@ -10,7 +10,10 @@ const root = new URL('../../', import.meta.url);
 const entriesOf = (folder) => readdirSync(new URL(`${folder}/`, root), { withFileTypes: true });
 const isSource = (name) => /(?<!\.test|\.test\.support)\.ts$/.test(name);
 
-/** The folders and source files in `folder`. A folder is replaced by its content where `listed` names a part of it. */
+/**
+ * The folders and source files in `folder`. If `listed` names something inside a folder, that folder is replaced by its
+ * contents.
+ */
 function partsOf(folder, listed) {
   const within = (prefix) =>
     entriesOf(`${folder}/${prefix}`).flatMap((entry) => {
@@ -18,14 +21,14 @@ function partsOf(folder, listed) {
       if (!entry.isDirectory()) return isSource(path) ? [path] : [];
       if (!listed.some((name) => name.startsWith(`${path}/`))) return [path];
       const parts = within(`${path}/`);
-      // A listed folder stands for those of its parts that have no row of their own.
+      // A listed folder covers those of its contents that have no row of their own.
       return listed.includes(path) ? [path, ...parts.filter((part) => listed.includes(part))] : parts;
     });
   return within('').sort();
 }
 
 describe('the page on the architecture', () => {
-  it('lets each package and page import what ESLint allows', async () => {
+  it('lists the same allowed imports for each package and page as ESLint enforces', async () => {
     const page = new PageTables('docs/internals/architecture.md');
     for (const [column, allowed] of Object.entries({ package: MAY_IMPORT, page: PAGE_MAY_IMPORT })) {
       listNames(page.all(column), Object.keys(allowed));
@@ -81,7 +84,7 @@ it('the page on the state machine lists its folders', () => {
   expect(listed).toEqual(folders.map(({ name }) => name).sort());
 });
 
-it('the page on adding things names files that exist, each in the folder that was named last', () => {
+it('every file that the page on adding things names exists in the folder that the page named before it', () => {
   const missing = [];
   let folder = '';
   for (const span of codeSpans(ManualPage.read('internals/adding-things.md').text)) {

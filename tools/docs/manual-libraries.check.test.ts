@@ -7,7 +7,10 @@ import { describe, expect, it } from 'vitest';
 
 const packages = fileURLToPath(new URL('../../packages', import.meta.url));
 
-/** The source of an exported type, without comments. Types leave nothing to import at run time. */
+/**
+ * The source text of an exported type, without comments. It is read from the file, because a type cannot be imported at
+ * run time.
+ */
 function declaration(library: string, name: string): string {
   const folder = join(packages, library, 'src');
   const pattern = new RegExp(`^export type ${name} =[^;]*;`, 'm');

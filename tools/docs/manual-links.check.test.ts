@@ -36,7 +36,9 @@ function anchorsOf(page: string): Set<string> {
   return anchors;
 }
 
-/** Where a link of a page leads, from the root of the repository; `null` if it leads out of the repository. */
+/**
+ * The target of a page's link, relative to the root of the repository. `null` if the link leads out of the repository.
+ */
 function resolve(page: string, link: string): string | null {
   if (HAS_SCHEME.test(link)) return null;
   return link.startsWith('#') ? `${page}${link}` : posix.join(posix.dirname(page), link);
@@ -59,7 +61,7 @@ describe('the manual', () => {
     expect(findings(pages, broken)).toEqual([]);
   });
 
-  it('never lets npx download a package that only has the name of one of our commands', () => {
+  it('never makes npx download an unrelated package that has the same name as one of our commands', () => {
     const packages: Record<string, string> = {
       seaworthy: 'client',
       'seaworthy-server': 'kv-server',

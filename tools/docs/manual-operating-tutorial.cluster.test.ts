@@ -8,7 +8,10 @@ import { expect, it, onTestFinished } from 'vitest';
 import { installCommands } from './install-commands.test.support.ts';
 
 const PORTS = ['7400', '7401', '7402', '7500', '7501', '7502'];
-/** `doctor` also judges the disk of this machine, and `wait` returns the status of the killed node. */
+/**
+ * Commands that may fail. `doctor` also checks the disk of this machine, and `wait` returns the exit status of the
+ * killed node.
+ */
 const MAY_FAIL = /^(?:seaworthy doctor|kill -9)/;
 
 interface Step {
@@ -17,7 +20,7 @@ interface Step {
   readonly shown: string;
 }
 
-/** A block of `sh` is one step, and a block of `console` has one for each prompt. */
+/** An `sh` block is one step, and a `console` block has one step for each prompt. */
 function stepsOf(markdown: string): Step[] {
   return [...markdown.matchAll(/^```(sh|console)\n([^]*?)^```/gm)].flatMap(([, language, code = '']) =>
     language === 'sh'
@@ -29,13 +32,13 @@ function stepsOf(markdown: string): Step[] {
   );
 }
 
-/** An ellipsis stands for any text. Columns may have any width, since that depends on the ports and ids. */
+/** An ellipsis matches any text. Columns may have any width, since their width depends on the ports and ids. */
 function patternOf(shown: string): RegExp {
   const escaped = shown.trimEnd().replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
   return new RegExp(`^${escaped.replaceAll(/ +/g, ' +').replaceAll('…', '[^]*')}\\s*$`);
 }
 
-it('the tutorial for operators runs in one shell, and prints what it shows', async () => {
+it('the tutorial for operators runs in one shell, and prints the output that the page shows', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-tutorial-'));
   await installCommands(join(directory, 'node_modules/.bin'));
   const ports = await freePorts(PORTS.length);

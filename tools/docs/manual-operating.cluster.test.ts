@@ -20,7 +20,10 @@ const [ACCESS, BACKUPS, MEMBERS, RECOVERY, TLS, FROM_ETCD] = [
   'guides/from-etcd.md',
 ] as const;
 
-/** The first command of a page that begins with `start`: a line of a code block, or else a code span. */
+/**
+ * Finds the first command on a page that begins with `start`. It searches the lines of code blocks first, and then the
+ * code spans.
+ */
 function commandOf(path: string, start: string): string {
   // The blocks within a list are indented.
   const text = ManualPage.read(path).text.replaceAll(/^ +/gm, '');
@@ -33,7 +36,10 @@ function commandOf(path: string, start: string): string {
   return found;
 }
 
-/** A shell in which the pages' four hosts are ports of this machine, and their absolute paths lie in one directory. */
+/**
+ * A shell for the commands of the manual. The four hosts of the pages are mapped to ports on this machine, and their
+ * absolute paths are mapped into one directory.
+ */
 class Site {
   readonly directory: string;
   readonly #env: NodeJS.ProcessEnv;
@@ -76,7 +82,7 @@ class Site {
     return started.output;
   }
 
-  /** Starts a server on a host. The flags that the command leaves out take the place of its `…`. */
+  /** Starts a server on a host. The `…` in the command is replaced with the flags that the command leaves out. */
   serve(host: number, command: string): TestProcess {
     const flags = Object.entries({
       '--data-dir': `/data${host === 1 ? '/n1' : `-${host}`}`,
@@ -110,11 +116,11 @@ class Site {
   }
 }
 
-it.concurrent('a cluster starts and changes its members by the commands of the pages', async (context) => {
+it.concurrent('the commands in the manual start a cluster and change its members', async (context) => {
   const site = await Site.open(context);
   const run = (start: string): Promise<string> => site.run(commandOf(MEMBERS, start));
   const first = commandOf(MEMBERS, 'seaworthy-server --node-id n1 --cluster');
-  // A long election timeout, so that a busy machine causes no change of the leader.
+  // Use a long election timeout, so that a busy machine does not cause a change of leader.
   for (const host of [1, 2, 3])
     site.serve(host, `${first.replace('--node-id n1', `--node-id n${host}`)} --election-timeout-ms 2000`);
   await Promise.all([1, 2, 3].map((host) => site.ready(host)));
@@ -132,7 +138,7 @@ it.concurrent('a cluster starts and changes its members by the commands of the p
   expect(await run('seaworthy member remove')).toContain('removed n2');
 });
 
-it.concurrent('a backup is taken, verified and restored by the commands of its page', async (context) => {
+it.concurrent('the commands in the manual take, verify and restore a backup', async (context) => {
   const site = await Site.open(context);
   const run = (start: string): Promise<string> =>
     site.run(commandOf(BACKUPS, start).replace('FILE', 'monday.backup'));
@@ -158,7 +164,7 @@ it.concurrent('a backup is taken, verified and restored by the commands of its p
   });
 });
 
-it.concurrent('etcd’s snapshot is moved in by the commands of its page', async (context) => {
+it.concurrent('the commands in the manual import a snapshot of etcd', async (context) => {
   if (!HAS_ETCD) context.skip('no etcd here');
   const site = await Site.open(context);
   // etcd runs on the fourth host.
@@ -180,7 +186,7 @@ it.concurrent('etcd’s snapshot is moved in by the commands of its page', async
   expect(await (await site.key(1, 'greeting')).json()).toMatchObject({ value: 'hello' });
 });
 
-it.concurrent('access control is turned on, and regained, by the commands of the pages', async (context) => {
+it.concurrent('the commands in the manual turn on access control, and recover lost access', async (context) => {
   const site = await Site.open(context);
   const server = site.serve(1, 'seaworthy-server --node-id n1 …');
   await site.ready(1);
@@ -198,7 +204,7 @@ it.concurrent('access control is turned on, and regained, by the commands of the
   expect([(await site.key(1, 'a')).status, (await site.key(1, 'a', { headers })).status]).toEqual([401, 404]);
 });
 
-it.concurrent('TLS is set up by the commands of its page', async (context) => {
+it.concurrent('the commands in the manual set up TLS', async (context) => {
   const site = await Site.open(context);
   await site.run(commandOf(TLS, 'seaworthy-server certs certs'));
   site.serve(1, commandOf(TLS, 'seaworthy-server --node-id n1'));

@@ -1,6 +1,6 @@
 /**
- * The pages whose `ts` blocks are run. Each block is a module in which only `kv`, a client of the page's store, is
- * declared beforehand.
+ * The pages whose `ts` blocks are run. Each block is a module in which the only predeclared name is `kv`, a client of
+ * the page's store.
  */
 export const STORE_PAGES: readonly string[] = [
   '../README.md',

@@ -14,7 +14,10 @@ const [TSCONFIG = ''] = ManualPage.read('guides/runtimes.md').blocks('json');
 
 const GLOBALS = `declare const kv: import('@seaworthy/client').Client;`;
 
-/** Takes the place of the client library: the manual's addresses lead to the test's store, and a busy machine has time. */
+/**
+ * A wrapper that replaces the client library. It redirects the manual's addresses to the test's store, and sets a
+ * timeout that is long enough for a busy machine.
+ */
 const CLIENT = `import * as client from '@seaworthy/client';
 export * from '@seaworthy/client';
 const here = (endpoints) => (/:740\\d\\b/.test(endpoints) ? process.env.SEAWORTHY_ENDPOINTS : endpoints);
@@ -33,8 +36,8 @@ interface ProgramResult {
 }
 
 /**
- * The `ts` blocks of pages of the manual, as the modules of a user's project. One compiler run and one process serve all
- * pages, because starting those takes longer than the programs do.
+ * Treats the `ts` blocks of the manual's pages as the modules of a user's project. All pages share one compiler run and
+ * one process, because starting the compiler and the process takes longer than running the programs.
  */
 export class ManualPrograms {
   readonly #project: string;
@@ -75,7 +78,7 @@ export class ManualPrograms {
     expect(results).not.toEqual([]);
     for (const { source, printed, error } of results) {
       expect(error, source).toBeUndefined();
-      // An ellipsis ends a comment that shows only the beginning.
+      // Skip comments that end with an ellipsis, because they show only the beginning of the output.
       for (const [, line] of source.matchAll(/console\.log\(.*; \/\/ (.*[^…\n])$/gm))
         expect(
           printed.map((text) => text.replaceAll(/\s*\n\s*/g, ' ')),
@@ -84,7 +87,7 @@ export class ManualPrograms {
     }
   }
 
-  /** The compiler's messages about a page, and those that are about no page. */
+  /** The compiler's messages about a page, and its messages that concern no particular page. */
   #typeErrors(page: string): string[] {
     return this.#diagnostics
       .split(/\n(?! )/)
@@ -111,7 +114,7 @@ export class ManualPrograms {
     return results.map((result, at) => ({ source: programs[at]?.source ?? '', ...result }));
   }
 
-  /** Rejects if a program left something open that keeps the process alive, or made it fail. */
+  /** Rejects if a program left something open that keeps the process alive, or if a program made the process fail. */
   async close(): Promise<void> {
     try {
       this.#runner?.child.stdin?.end();

@@ -53,7 +53,7 @@ async function tutorialFolder(name: string, machine: string): Promise<string> {
 }
 
 describe.concurrent('the guides to replicas', () => {
-  it('count on three processes in 20 lines, also after a lost disk', async () => {
+  it('show a counter of 20 lines that runs on three processes, and survives a lost disk', async () => {
     expect(COUNTER).toBe(await readFile(join(root, 'packages/replica/examples/counter.mjs'), 'utf8'));
     expect(COUNTER.trimEnd().split('\n').length).toBeLessThanOrEqual(20);
     const ports = await freePorts(3);
@@ -69,7 +69,7 @@ describe.concurrent('the guides to replicas', () => {
     expect(await counted(node(['counter.mjs', 'a']))).toBe('4');
   });
 
-  it('serve a counter over HTTP with the answers that are shown, after a kill and after the fix', async () => {
+  it('show an HTTP counter that gives the documented answers, also after a kill and after the fix', async () => {
     const folder = await tutorialFolder('service', MACHINE);
     const ports = await freePorts(6);
     const withPorts = (text: string): string =>
@@ -112,7 +112,7 @@ describe.concurrent('the guides to replicas', () => {
     await request(afterRestart);
   });
 
-  it('find the bug with the output that is shown, and nothing once it is mended', async () => {
+  it('show a test that finds the bug with the documented output, and passes once the bug is fixed', async () => {
     const test = async (name: string, machine: string): Promise<{ code: number | null; output: string }> => {
       const program = node(
         ['--input-type=module', '--eval', MACHINE_TEST],
@@ -124,7 +124,8 @@ describe.concurrent('the guides to replicas', () => {
     const [shown = ''] = TUTORIAL.blocks('text');
     const { code, output } = await test('failing', MACHINE);
     expect(code).toBe(1);
-    // Numbers change with the simulator, and a slow machine shrinks the run less.
+    // Compare without numbers and without the shrunk run. The numbers change with the simulator, and a slow machine
+    // shrinks the run less.
     const [finding = ''] = shown.split('The shortest run');
     const withoutNumbers = (text: string): string => text.replaceAll(/-?\d[\d.,]*/g, 'N');
     for (const line of finding.split('\n'))
@@ -133,7 +134,7 @@ describe.concurrent('the guides to replicas', () => {
     expect(await test('mended', MENDED_MACHINE)).toMatchObject({ code: 0 });
   });
 
-  it('show a state machine and a retry that keep the rules', async () => {
+  it('show a state machine and a retry loop that follow the rules', async () => {
     const simulation = `await simulate({
       stateMachine: () => new Seats(),
       async workload({ id, round, replica, shared }) {
@@ -146,7 +147,7 @@ describe.concurrent('the guides to replicas', () => {
     expect(await run(IMPORT_SIMULATE + SEATS + RETRY + simulation)).toEqual({ code: 0, output: '' });
   });
 
-  it('back up, restore and recover a counter', async () => {
+  it('show how to back up, restore and recover a counter', async () => {
     const section = RUNNING.section('Backing up and recovering replicas');
     const [backup = '', restore = '', look = '', recover = ''] = section.blocks('js');
     const { code, output } = await run(`import { startReplica } from '@seaworthy/replica';
@@ -171,12 +172,12 @@ describe.concurrent('the guides to replicas', () => {
     expect({ code, output }).toEqual({ code: 0, output: '2\n3 0\n' });
   });
 
-  it('simulate an upgrade', async () => {
+  it('show how to simulate an upgrade', async () => {
     const classes = OLD_COUNTER.replace('Counter', 'OldCounter') + NEW_COUNTER;
     expect(await run(IMPORT_SIMULATE + classes + UPGRADE_TEST)).toEqual({ code: 0, output: '' });
   });
 
-  it('upgrade three processes one by one, and refuse the way back', async () => {
+  it('show how to upgrade three processes one by one, after which a downgrade is refused', async () => {
     // Each line of input is a call, whose result or error code is printed.
     const calls = `const { createInterface } = await import('node:readline');
       createInterface(process.stdin).on('line', (line) =>

@@ -39,7 +39,7 @@ describe('the samples of the manual', () => {
     expect(await node(join(root, 'packages/core/examples/bank.mjs'))).toContain('refused');
   });
 
-  it('check a history, by command and from code', async () => {
+  it('check a history, both from the command line and from code', async () => {
     const page = ManualPage.read('guides/check-a-history.md');
     await writeFile(join(project, 'history.jsonl'), page.blocks('jsonl').join(''));
     const [command = ''] = page.section('Check').blocks('sh');

@@ -23,7 +23,7 @@ async function outputOf(command: string, expected: string, endpoint: string): Pr
   const shell = new TestProcess('bash', ['-c', script], {
     env: { ...process.env, SEAWORTHY_ENDPOINTS: endpoint },
   });
-  // A watch has no end.
+  // A watch never ends by itself.
   if (command.startsWith('curl -N')) {
     await shell
       .until('the events', ({ stdout }) => stdout.trim().length >= expected.length)
@@ -32,10 +32,10 @@ async function outputOf(command: string, expected: string, endpoint: string): Pr
   return shell.stdout.trim();
 }
 
-/** The time that a new lease has left can be rounded down. */
+/** Masks the remaining time of a new lease, which may have been rounded down. */
 const withoutTimes = (output: string): string => output.replace(/"leftMs":\d+/, '"leftMs":…');
 
-describe('the shell sessions of the manual print what they show', () => {
+describe('the shell sessions of the manual print the output that is shown', () => {
   const hasCurl = spawnSync('curl', ['--version']).status === 0;
 
   it
@@ -63,7 +63,7 @@ describe('the shell sessions of the manual print what they show', () => {
   });
 });
 
-it('the workers of the tutorial follow their setting when the leader is killed', async ({
+it('the workers of the tutorial keep receiving changes to their setting after the leader is killed', async ({
   onTestFinished,
 }) => {
   await using cluster = await startTestCluster({ nodes: 3 });
@@ -71,7 +71,7 @@ it('the workers of the tutorial follow their setting when the leader is killed',
   const [worker = '', setLevel = ''] = page.section('Share a setting').blocks('js');
   const [before = '', after = ''] = page.blocks('text');
   const start = (source: string, ...args: string[]): TestProcess => {
-    // The page's addresses lead to the test's cluster, and a busy machine has time.
+    // Replace the page's addresses with the test's cluster, and set a timeout that is long enough for a busy machine.
     const here = source.replace(
       /'127\.0\.0\.1:7400[^']*'/,
       `'${cluster.endpoints.join()}', timeoutMs: 60_000`,

@@ -1,5 +1,6 @@
-// Runs the compiled programs of the manual's pages. Each line of input is a JSON list of the modules of one page, which share an
-// empty store. Each line of output is a JSON list with what each of them printed, and its error if it failed.
+// Runs the compiled programs of the manual's pages. Each line of input is a JSON list of the modules of one page, which
+// share a store that is initially empty. Each line of output is a JSON list with the output of each module, and its
+// error if it failed.
 import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import { format, inspect } from 'node:util';

@@ -27,7 +27,10 @@ function commandOf(heading: string, at = 0): string[] {
   return (PAGE.section(heading).blocks('sh')[at] ?? '').trim().split(' ');
 }
 
-/** Writes the section's files, each of which begins with its name, and applies its changes of single lines. */
+/**
+ * Writes the files that a section shows, each of which begins with a comment that gives its name. Then it applies the
+ * section's single-line diffs.
+ */
 async function edit(project: string, section: ManualPage): Promise<void> {
   for (const source of section.blocks('js'))
     await writeFile(join(project, /^\/\/ (\S+)\n/.exec(source)?.[1] ?? ''), source);
@@ -39,7 +42,10 @@ async function edit(project: string, section: ManualPage): Promise<void> {
   }
 }
 
-/** Follows a section. The page and the run must both show the verdict and the `lines`. Returns what the run printed. */
+/**
+ * Performs the steps of a section. Both the page and the run must show the verdict and the `lines`. Returns the output
+ * of the run.
+ */
 async function follow(
   project: string,
   heading: string,
@@ -90,7 +96,7 @@ it.skipIf(!HAS_ETCD || !HAS_NAMESPACES)(
   1_200_000,
 );
 
-it("the workflow of the runner's tutorial runs the command that the page has tried, with more seeds", () => {
+it("the CI workflow in the runner's tutorial runs the same command as the page, with more seeds", () => {
   const [workflow = ''] = PAGE.section('Run it in CI').blocks('yaml');
   expect(workflow.replace(/--test-count \d+/, '--test-count 2')).toContain(
     commandOf('Run it in CI').join(' '),

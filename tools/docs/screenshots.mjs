@@ -1,7 +1,8 @@
-// Screenshots of the live page, freshly bundled from its source, in front of real servers. It also reports errors in the
-// console, pages wider than their window and, with --axe, what axe finds.
-// npx nx run tools:screenshots [--views overview,keys?key=motd] [--states healthy,partitioned,no-majority,empty,many-keys]
-//   [--sizes desktop,phone] [--themes light,dark] [--nodes 5] [--keys 1000000] [--whole] [--axe] [--settle-ms 3000]
+// Takes screenshots of the live page, freshly bundled from its source and connected to real servers. It also reports
+// errors in the browser console, pages that are wider than their window and, with --axe, the findings of axe.
+// npx nx run tools:screenshots [--views overview,keys?key=motd]
+//   [--states healthy,partitioned,no-majority,empty,many-keys] [--sizes desktop,phone] [--themes light,dark]
+//   [--nodes 5] [--keys 1000000] [--whole] [--axe] [--settle-ms 3000]
 //   [--url http://localhost:7400] [--out store/screenshots]
 /* global document, window */
 import { mkdir } from 'node:fs/promises';
@@ -20,7 +21,7 @@ const inRepository = (path) => fileURLToPath(new URL(`../../${path}`, import.met
 const FAULT_STATES = ['healthy', 'partitioned', 'no-majority'];
 const STATES = [...FAULT_STATES, 'empty', 'many-keys'];
 const RUNNER_VIEWS = ['faults', 'learn'];
-/** The time for a view to load its data, and for the page to follow a new size or theme. */
+/** The time for a view to load its data, and the time for the page to adapt to a new size or theme. */
 const LOAD_MS = 700;
 const REDRAW_MS = 300;
 
@@ -37,7 +38,10 @@ const { values: flags } = parseArgs({
     axe: { type: 'boolean', default: false },
     /** How long the page watches a state before the first screenshot. */
     'settle-ms': { type: 'string', default: '3000' },
-    /** A running server or chaos runner. It is shown as it is, unless --states names faults for a runner. */
+    /**
+     * The URL of a running server or chaos runner. It is shown in its current state, unless it is a runner and --states
+     * names faults to inject.
+     */
     url: { type: 'string' },
     out: { type: 'string', default: inRepository('store/screenshots') },
   },
@@ -59,7 +63,7 @@ function report(name, problems) {
   for (const problem of problems) console.log(`${name}: ${problem}`);
 }
 
-/** Opens the page of a server or runner, with the fresh bundle in place of its own. */
+/** Opens the page of a server or runner, but replaces the served script and style with a fresh bundle. */
 async function openFresh(url) {
   const [meta = '', token] =
     /<meta name="storm" content="([^"]+)">/.exec(await (await fetch(url)).text()) ?? [];

@@ -2,7 +2,7 @@ import { startTestCluster } from '@seaworthy/kv-server/testing';
 import * as v from 'valibot';
 import { expect, expectTypeOf, it } from 'vitest';
 
-it('a typed scope takes synchronous and asynchronous schemas of valibot', async () => {
+it('a typed scope accepts synchronous and asynchronous valibot schemas', async () => {
   await using cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
   const fields = { name: v.string(), tags: v.optional(v.array(v.string()), []) };
   for (const schema of [v.object(fields), v.objectAsync(fields)]) {

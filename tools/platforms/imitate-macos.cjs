@@ -19,7 +19,8 @@ for (const name of ['access', 'exists', 'open', 'readdir', 'readFile', 'readlink
 }
 syncBuiltinESMExports();
 
-// Every asynchronous start of a program passes here, also that of a node for which the runner sets NODE_OPTIONS.
+// Every asynchronous start of a program goes through this method, including the start of a node for which the runner
+// sets NODE_OPTIONS.
 const { spawn } = ChildProcess.prototype;
 ChildProcess.prototype.spawn = function (options) {
   const given = options.envPairs.find((pair) => pair.startsWith('NODE_OPTIONS=')) ?? 'NODE_OPTIONS=';

@@ -1,4 +1,5 @@
-// What the tests of bundlers, browsers and runtimes run there. It is a global, because every format of bundle has those.
+// The program that the tests run in each bundler, browser and runtime. It is exposed as a global, because globals work
+// in every bundle format.
 import { connect } from '@seaworthy/client';
 
 const codeOf = (promise) =>
@@ -14,12 +15,12 @@ globalThis.useStore = async (options, name) => {
   await watch.ready();
   await own.put('key', 'välue');
   const { value: event } = await watch[Symbol.asyncIterator]().next();
-  // More than the client lets a socket hold.
+  // Send more data than the client allows a socket to buffer.
   const large = new Uint8Array(1_000_000).fill(7);
   await Promise.all(Array.from({ length: 10 }, () => own.put('large', large)));
   const lock = await own.lock('job');
   const isHeld = (await own.holderOf('job')) !== null;
-  // As a compiler writes `await using`.
+  // This is how a compiler translates `await using`.
   await lock[Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose')]();
   const stranger = await connect({ ...options, token: 'wrong.token' });
   const result = {

@@ -17,7 +17,7 @@ const RUNTIMES = { bun: ['run', '--no-install'], deno: ['run', '--allow-all', '-
 
 let cluster: TestCluster;
 let options: ClientOptions;
-/** Has no `node_modules`, so a bundle in it must be complete. */
+/** A directory without `node_modules`, so a bundle that runs in it must be self-contained. */
 let directory: string;
 let runs = 0;
 
@@ -66,7 +66,7 @@ async function installClient(name: string): Promise<string> {
   return project;
 }
 
-describe.each(BUNDLERS)('a bundle of %s for Node.js', (bundler) => {
+describe.each(BUNDLERS)('a bundle that %s has built for Node.js', (bundler) => {
   it('runs as an ES module, and leaves no global require behind', async () => {
     const check = "if ('require' in globalThis) process.exit(3);";
     await expectToWork(process.execPath, [], `${await bundle(bundler, 'node')}\n${check}`);
@@ -95,7 +95,7 @@ for (const [command, args] of Object.entries(RUNTIMES))
   });
 
 it.each(['browser', 'worker', 'workerd', 'edge-light'])(
-  'a bundle for %s has nothing of Node.js',
+  'a bundle for %s uses no Node.js APIs',
   async (condition) => {
     const settings = { bundle: true, minify: true, platform: 'neutral', write: false } as const;
     const { outputFiles } = await build({ ...settings, entryPoints: [PROGRAM], conditions: [condition] });
@@ -105,7 +105,7 @@ it.each(['browser', 'worker', 'workerd', 'edge-light'])(
   },
 );
 
-it('the types compile without those of Node.js', () => {
+it("the client's types compile without the types of Node.js", () => {
   const program = ts.createProgram(
     [fileURLToPath(new URL('../../packages/client/dist/index.d.ts', import.meta.url))],
     {

@@ -68,7 +68,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
     expect(await page.evaluate(`useStore(${json(options)}, 'vite')`)).toEqual(EXPECTED);
   });
 
-  it('does so through a follower alone and without Symbol.asyncDispose, bundled by esbuild', async () => {
+  it('puts, gets, watches and locks through only a follower and without Symbol.asyncDispose, bundled by esbuild', async () => {
     // A busy machine can cause an election.
     const { endpoint: follower } = await until('a follower', async () =>
       (await cluster.client.status()).find((status) => status.reachable && status.role === 'follower'),
@@ -80,7 +80,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
     expect(await page.evaluate(`useStore(${json(narrowed)}, 'esbuild')`)).toEqual(EXPECTED);
   });
 
-  it('goes on when the leader stops, and manages users', async () => {
+  it('keeps working when the leader stops, and manages users', async () => {
     const page = await open();
     await page.evaluate(
       `connect(${json({ ...options, ...cluster.credentials })}).then((it) => void (globalThis.kv = it))`,
@@ -114,7 +114,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
     expect(await page.evaluate(`connect(${json(secure)}).then((kv) => kv.get('a'))`)).toBeNull();
   });
 
-  it('says what needs Node.js', async () => {
+  it('fails with "unsupported" for the features that need Node.js', async () => {
     const page = await open();
     for (const call of [
       `connect(${json(options)}).then((kv) => kv.backup('file'))`,
@@ -123,7 +123,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
       expect(await page.evaluate(`${call}.catch((error) => error.code)`)).toBe('unsupported');
   });
 
-  it('is refused from an origin that is not allowed, and both sides name the flag', async () => {
+  it('is refused if its origin is not allowed, and both the client and the server mention --allowed-origins', async () => {
     const origin = allowed.replace('localhost', '127.0.0.1');
     const page = await open(origin);
     const attempt = `connect(${json({ ...options, timeoutMs: 300 })})

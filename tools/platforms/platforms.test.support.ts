@@ -22,7 +22,9 @@ export const EXPECTED = {
   wrongToken: 'unauthenticated',
 };
 
-/** The options of a client with rights on `app/` only, and with time for a busy machine. */
+/**
+ * The options of a client that has permissions only on `app/`, and timeouts that are long enough for a busy machine.
+ */
 export async function appOptions(cluster: TestCluster): Promise<ClientOptions> {
   const { token } = await cluster.createUser('app', [{ prefix: 'app/', access: 'readwrite' }]);
   return { endpoints: cluster.endpoints, token, timeoutMs: 60_000, attemptTimeoutMs: 20_000 };

@@ -70,7 +70,7 @@ async function cluster() {
   return 'three nodes served the client and `seaworthy lock`';
 }
 
-/** The command is a script of the kind that npm is, and that it installs. */
+/** The locked command is a script of the same kind as npm itself, and as the commands that npm installs. */
 async function lockCommand() {
   const bin = join(folder, 'bin');
   mkdirSync(bin);
@@ -106,7 +106,7 @@ async function restart() {
   await second.ended;
   assert.match(second.output, /is in use by process/);
   await first.kill();
-  // As after a reboot in another network: the process id is another program's, and the host has another name.
+  // Imitate a reboot in another network: the process id now belongs to another program, and the host name has changed.
   const owner = { ...JSON.parse(read('single', 'lock')), pid: process.pid, host: 'former-name' };
   writeFileSync(join(folder, 'single', 'lock'), JSON.stringify(owner));
   await awaitReady(serve(PORT + 10), PORT + 10);
@@ -154,7 +154,7 @@ async function chaos() {
     '--nodes=3',
     '--rate=30',
     '--time-limit=20',
-    // An emulated or busy machine is slow, which is not what this run is about.
+    // An emulated or busy machine is slow, and this run does not test throughput.
     '--min-operations=100',
   ]);
   assert.equal(verdict, 'valid', reasons.join('\n'));

@@ -18,7 +18,7 @@ const PACKAGES = await readdir(join(root, 'packages'));
 /** A subcommand in a help text of commander. */
 const IN_HELP = /^ {2}([a-z][a-z-]*)/gm;
 
-describe('all packages as one, as npm makes it when the repository is installed from git', () => {
+describe('the combined package that npm builds when the repository is installed from git', () => {
   let whole: string;
 
   beforeAll(async () => {
@@ -48,13 +48,13 @@ describe('all packages as one, as npm makes it when the repository is installed 
     await run(process.execPath, ['--input-type=module', '-e', program], { cwd: whole });
   });
 
-  it.each(['seaworthy', 'seaworthy/client'])('has %s bundle for browsers', async (name) => {
+  it.each(['seaworthy', 'seaworthy/client'])('allows %s to be bundled for browsers', async (name) => {
     const stdin = { contents: `export { connect } from '${name}';`, resolveDir: whole };
     const { errors } = await build({ stdin, bundle: true, platform: 'browser', write: false });
     expect(errors).toEqual([]);
   });
 
-  it('runs the main job, and every other subcommand of seaworthy-chaos and porcupine', async () => {
+  it('runs a chaos test, and every other subcommand of seaworthy-chaos and porcupine', async () => {
     const flags = 'run --env local --nodes 3 --time-limit 8s --concurrency 12 --seed 4'.split(' ');
     const { stdout, stderr } = await run(join(whole, 'node_modules', '.bin', 'seaworthy-chaos'), flags, {
       cwd: whole,
@@ -73,12 +73,12 @@ describe('all packages as one, as npm makes it when the repository is installed 
     await chaos.run('run chaos/test.mjs --nodes 1 --nemesis none --time-limit 2 --min-operations 1');
     const broadcast = 'node_modules/seaworthy/dist/chaos/examples/maelstrom/broadcast.mjs';
     await chaos.run(`test -w broadcast --bin ${broadcast} --node-count 2 --time-limit 5 --rate 10`);
-    // This program acknowledges an echo without repeating it.
+    // This program acknowledges an echo request, but does not echo its payload.
     await expect(
       chaos.run(`test -w echo --bin ${broadcast} --node-count 1 --time-limit 2`),
     ).rejects.toMatchObject({ code: 1 });
     expect(await chaos.run('shrink store/latest --shrink-runs 2')).toContain('to: no fault.');
-    // Its verdict depends on how busy this machine is.
+    // The verdict is not checked, because it depends on how busy this machine is.
     await (
       await chaos.start('hostile --time-limit 20s --seed 1 --only long-keys --json', /long-keys[\s\S]*\}\n/)
     )();
@@ -147,7 +147,7 @@ describe('all packages as one, as npm makes it when the repository is installed 
       'completion bash',
     ])
       await ask(line);
-    // Its exit code depends on the disk and the memory of this machine.
+    // The exit code is not checked, because it depends on the disk and the memory of this machine.
     await (
       await client.start('doctor', /quorum/)
     )();

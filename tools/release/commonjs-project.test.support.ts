@@ -12,14 +12,20 @@ export interface Specifiers {
   readonly testing: string;
 }
 
-/** Jest is large, and ts-jest needs another TypeScript than ours, so they are no dependencies of the workspace. */
+/**
+ * Installs Jest and its tools into `directory`. They are not dependencies of the workspace, because Jest is large, and
+ * ts-jest needs a different version of TypeScript.
+ */
 export async function installJest(directory: string): Promise<void> {
   await writeFile(join(directory, 'package.json'), '{}');
   const flags = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'];
   await run('npm', ['install', ...flags, ...TOOLS], { cwd: directory });
 }
 
-/** Writes a project that finds our packages above `directory`, and its tools where {@link installJest} put them. */
+/**
+ * Writes a project that finds our packages in a parent folder of `directory`, and finds its tools where {@link
+ * installJest} put them.
+ */
 export async function writeCommonJsProject(
   directory: string,
   tools: string,
@@ -33,7 +39,10 @@ export async function writeCommonJsProject(
   await symlink(join(tools, 'node_modules'), join(directory, 'node_modules'), 'junction');
 }
 
-/** Needs deadlines, the expiry of a lease, an election and new connections, and never advances a fake clock. */
+/**
+ * A scenario that depends on deadlines, the expiry of a lease, an election and new connections. It never advances a
+ * fake clock.
+ */
 const SCENARIO = `
 const assert = require('node:assert/strict');
 

@@ -13,9 +13,9 @@ import { installJest, writeCommonJsProject, type Specifiers } from './commonjs-p
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** Tests a CommonJS project below `installed`, the directory that has our packages. */
+/** Tests a CommonJS project in a subfolder of `installed`, the directory in which our packages are installed. */
 export function describeCommonJs(installed: () => string, names: Specifiers): void {
-  describe('in a CommonJS project', () => {
+  describe('the client in a CommonJS project', () => {
     let jestTools: string;
     const directory = (): string => join(installed(), 'commonjs');
     const node = async (...args: string[]): Promise<string> => {
@@ -43,7 +43,8 @@ export function describeCommonJs(installed: () => string, names: Specifiers): vo
       expect(await jest('--roots=jest')).toMatch(/Tests: +2 passed/);
     });
 
-    // These runners load the ES modules, which are the same in the package of all.
+    // These test runners load the ES modules, which are the same in the combined package, so that package is not tested
+    // again.
     if (names.client !== 'seaworthy')
       it.concurrent('works under the fake timers of Vitest and node:test', async () => {
         const vitest = join(root, 'node_modules', 'vitest', 'vitest.mjs');
@@ -59,7 +60,7 @@ export function describeCommonJs(installed: () => string, names: Specifiers): vo
       expect(await node('node_modules/typescript/bin/tsc', ...flags)).toBe('');
     });
 
-    it('gives require the objects of import where Node can, and errors one identity everywhere', async () => {
+    it('gives require and import the same objects if Node can require an ES module, and has errors that both forms recognize in any case', async () => {
       const compare = async (flag: string): Promise<unknown> =>
         JSON.parse(await node('--no-warnings', flag, 'both-forms.js'));
       expect(await compare('--experimental-require-module')).toEqual({
@@ -72,7 +73,7 @@ export function describeCommonJs(installed: () => string, names: Specifiers): vo
       });
     });
 
-    it('bundles a required client for browsers', async () => {
+    it('can be bundled for browsers when it is loaded with require', async () => {
       const stdin = { contents: `require('${names.client}').connect();`, resolveDir: directory() };
       const { errors } = await build({ stdin, bundle: true, platform: 'browser', write: false });
       expect(errors).toEqual([]);

@@ -14,7 +14,7 @@ export function examplesOf(read: (path: string) => ManualPage): string {
   return [...STORE_PAGES, ...LIBRARY_PAGES].map(sectionOf).join('\n');
 }
 
-/** By the path of a page: its examples. */
+/** Returns the examples of each page, keyed by the page's path. */
 export function readExamples(markdown: string): Map<string, ManualPage> {
   const all = ManualPage.of(markdown);
   return new Map([...markdown.matchAll(/^## (.+)$/gm)].map(([, path = '']) => [path, all.section(path)]));

@@ -1,11 +1,12 @@
-// A runner that suppresses violations passes every test that demands VALID. So each released program with its own checker has a
-// faulty twin: the same workload against `programs/twins/server.mjs`, which that checker must reject.
+// A runner that suppressed violations would pass every test that expects VALID. Each released program with its own
+// checker therefore has a faulty twin. The twin runs the same workload against `programs/twins/server.mjs`, and the
+// checker must reject that run.
 
 export interface FaultyTwin {
   readonly name: string;
   /** The module with the checker, relative to `programs/`. Unless it is a test file, it exports `createWorkload`. */
   readonly file: string;
-  /** The twin of a test file runs through the command, and any other through the library. */
+  /** The twin of a test file is run through the command. Any other twin is run through the library. */
   readonly isTestFile?: true;
   /** Passed to `createWorkload`. */
   readonly argument?: string;

@@ -8,7 +8,7 @@ import { expect, onTestFinished } from 'vitest';
 
 const run = promisify(execFile);
 
-/** A command of an installed package, which notes the subcommands that it was run with. */
+/** A command of an installed package. It records the subcommands that it was run with. */
 export class InstalledCommand {
   readonly #project: string;
   readonly #program: string;
@@ -21,7 +21,7 @@ export class InstalledCommand {
     this.#env = { ...process.env, ...env };
   }
 
-  /** Rejects unless it ends with 0; gives what it printed. */
+  /** Runs the command and returns its output. Rejects unless the exit code is 0. */
   async run(line: string, input = ''): Promise<string> {
     this.#lines.push(line);
     const running = run(this.#program, line.split(' '), { cwd: this.#project, env: this.#env });
@@ -29,7 +29,10 @@ export class InstalledCommand {
     return (await running).stdout;
   }
 
-  /** Starts what runs until Ctrl-C, and waits until it prints `expected`. Gives the way to end it. */
+  /**
+   * Starts a command that runs until Ctrl-C, and waits until it prints `expected`. Returns a function that stops the
+   * command.
+   */
   async start(line: string, expected: RegExp): Promise<() => Promise<void>> {
     this.#lines.push(line);
     const command = new TestProcess(this.#program, line.split(' '), {
@@ -48,7 +51,10 @@ export class InstalledCommand {
     await writeFile(join(this.#project, name), text);
   }
 
-  /** The subcommands that the help names and that were not run. `pattern` finds their names in the help of `parent`. */
+  /**
+   * The subcommands that are listed in the help but have not been run. `pattern` finds their names in the help of
+   * `parent`.
+   */
   async notRun(pattern: RegExp, parent = ''): Promise<string[]> {
     const help = await this.run(parent === '' ? 'help' : `${parent} --help`);
     // Examples may follow the list of commands.

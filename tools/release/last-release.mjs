@@ -29,8 +29,8 @@ export function buildLastRelease(directory) {
   git(directory, 'clone', '--quiet', '--shared', '--no-checkout', REPOSITORY, checkout);
   git(checkout, 'checkout', '--quiet', commit);
   const env = withoutNx();
-  // The lock files up to 0.2.0 lack an optional peer dependency, for which npm 10 refuses them. The npm that a release names
-  // in its manifest wrote its lock file, and so accepts it.
+  // Install with the npm version that the release names in its manifest. That version wrote the lock file, and so
+  // accepts it. npm 10 refuses the lock files up to 0.2.0, because they lack an optional peer dependency.
   const { packageManager } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   for (const args of [
     ['exec', '--yes', '--', packageManager, 'ci'],

@@ -8,7 +8,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 import { lastRelease } from './last-release.mjs';
 
-it('finds the newest release before HEAD, and refuses a clone that may lack it', () => {
+it('lastRelease finds the newest release before HEAD, and refuses a shallow clone', () => {
   const cwd = mkdtempSync(join(tmpdir(), 'seaworthy-releases-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   const settings = ['user.name=test', 'user.email=test@example.com', 'commit.gpgsign=false'].flatMap(

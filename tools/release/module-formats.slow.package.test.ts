@@ -23,11 +23,12 @@ afterAll(() => rm(project, { recursive: true, force: true }));
 describeCommonJs(() => project, { client: '@seaworthy/client', testing: '@seaworthy/kv-server/testing' });
 
 for (const name of PACKAGES)
-  it(`${name}: publint and attw find nothing to mend`, async () => {
+  it(`${name}: publint and attw report no problems`, async () => {
     const tarball = tarballs.get(name) ?? '';
     await run('npx', ['publint', '--strict', tarball], { cwd: root });
     // A style sheet has no types.
     const styles = ['--exclude-entrypoints', 'page/base.css', 'page/transactions.css', 'live/page.css'];
-    // The profile `esm-only` would skip `moduleResolution: node10`. That `require` finds an ES module is intended.
+    // It is intended that `require` resolves to an ES module, so that rule is ignored. The profile `esm-only` is not
+    // used, because it would also skip `moduleResolution: node10`.
     await run('npx', ['attw', tarball, '--ignore-rules', 'cjs-resolves-to-esm', ...styles], { cwd: root });
   });

@@ -1,4 +1,5 @@
-// Follows the guide to installing with each package manager. A server on loopback stands for the registry of our scope.
+// Follows the installation guide with each package manager. A server on loopback acts as the registry for our npm
+// scope.
 import { exec } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,7 +17,10 @@ import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const guide = ManualPage.read('guides/install.md').section('Into your project');
 
-/** `program` is the manager's file among the installed ones, and `run` precedes the commands of a project. */
+/**
+ * `program` is the path of the package manager among the installed tools. `run` is the prefix with which it runs a
+ * command of a project.
+ */
 const MANAGERS = [
   { name: 'npm', command: 'npm', program: null, run: 'npx --no --' },
   { name: 'pnpm', command: 'pnpm', program: '.bin/pnpm', run: 'pnpm exec' },
@@ -37,7 +41,8 @@ await cluster.close();`;
 let scratch: string;
 
 async function sh(cwd: string, line: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
-  // What npm has set for the script that runs this test is not meant for these projects.
+  // Remove the variables that npm has set for the script that runs this test, because they are not meant for these
+  // projects.
   const own = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_registry$)/i.test(name));
   const options = { cwd, env: { ...Object.fromEntries(own), ...env } };
   const { stdout } = await promisify(exec)(line, options).catch((error: Error & { stdout?: string }) => {
@@ -51,7 +56,7 @@ beforeAll(async () => {
   await symlink(root, join(scratch, 'seaworthy'));
   for (const name of ['managers', 'packed']) await mkdir(join(scratch, name));
   await writeFile(join(scratch, 'managers', 'package.json'), '{}');
-  // Both kinds of Yarn have a command `yarn`.
+  // Use --force, because both versions of Yarn provide a command named `yarn`.
   await sh(join(scratch, 'managers'), 'npm install --no-audit --force pnpm@12 yarn@1 @yarnpkg/cli-dist@4');
   await sh(join(scratch, 'packed'), guide.blocks('sh')[0] ?? 'false');
 });
@@ -69,7 +74,7 @@ async function recordRequests(): Promise<{ url: string; asked: string[] }> {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, asked };
 }
 
-it('names each archive after its content, since Yarn caches it by its path', async () => {
+it('each archive has a hash of its content in its name, since Yarn caches archives by path', async () => {
   const vendor = join(scratch, 'packed', 'vendor');
   const names = await readdir(vendor);
   expect(names).toHaveLength(8);
@@ -81,7 +86,7 @@ it('names each archive after its content, since Yarn caches it by its path', asy
   }
 });
 
-it.each(MANAGERS)('installs with $name, and asks no registry for our names', async (manager) => {
+it.each(MANAGERS)('the packages install with $name, without a request for them to any registry', async (manager) => {
   const { name, command, program, run } = manager;
   const { url, asked } = await recordRequests();
   const registry = (await sh(scratch, 'npm config get registry')).trim();
@@ -121,7 +126,7 @@ it.each(MANAGERS)('installs with $name, and asks no registry for our names', asy
   await inProject(`${run} seaworthy-chaos run --env sim --seeds 1 --duration 3s`);
   await inProject(`${run} seaworthy-chaos run --env local --nodes 1 --nemesis none --time-limit 3s`);
 
-  // The server does see what this manager asks for.
+  // As a control, check that the server does receive this package manager's requests.
   await expect(inProject(`${command} add @seaworthy/absent`)).rejects.toThrow();
   expect([...new Set(asked)]).toEqual(['/@seaworthy/absent']);
 });

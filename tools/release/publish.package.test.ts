@@ -82,7 +82,7 @@ describe('every package, packed and installed into an empty project', () => {
     });
   }
 
-  it('has a replica that loads in a bundled ES module, also beside the client', async () => {
+  it('allows the replica to be loaded in a bundled ES module, even together with the client', async () => {
     const contents =
       "export * as replica from '@seaworthy/replica'; export * as client from '@seaworthy/client';";
     const outfile = join(project, 'bundled.mjs');
@@ -96,7 +96,7 @@ describe('every package, packed and installed into an empty project', () => {
     expect((await run(process.execPath, [outfile])).stderr).toBe('');
   });
 
-  it('has types of the server that need neither skipLibCheck nor those of a browser', async () => {
+  it('has server types that compile without skipLibCheck and without the DOM types', async () => {
     await writeFile(
       join(project, 'types.ts'),
       "import '@seaworthy/kv-server/testing'; import '@seaworthy/kv-server';",
@@ -104,7 +104,7 @@ describe('every package, packed and installed into an empty project', () => {
     await compile(['--lib', 'es2023', '--noEmit', 'types.ts']);
   });
 
-  it('has no tests and no build information in it', async () => {
+  it('contains no tests and no build information', async () => {
     for (const tarball of tarballs.values()) {
       const { stdout } = await run('tar', ['tzf', tarball]);
       expect(stdout).not.toMatch(/\.test\.|tsbuildinfo|__/);

@@ -1,4 +1,5 @@
-// Records the public names, the examples and the stored data of this built checkout as those of a release. `release.mjs` runs it.
+// Records the public names, the examples and the stored data of this built checkout as a release. `release.mjs` runs
+// this program.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +18,7 @@ import { fileOf, folderOf } from './releases.ts';
 const [release] = process.argv.slice(2);
 if (release === undefined) throw new Error('usage: tsx tools/release/record.ts VERSION');
 
-// This call fails for a release that is recorded already, whose files must never change.
+// This call fails if the release has already been recorded, because the files of a recorded release must never change.
 await mkdir(folderOf(release));
 const scratch = await mkdtemp(join(tmpdir(), 'seaworthy-record-'));
 try {

@@ -11,7 +11,10 @@ export function unreleasedNotes(changelog) {
   return notes;
 }
 
-/** The changelog in which those notes belong to `version`, below a new, empty section "Unreleased". */
+/**
+ * Returns the changelog with the unreleased notes moved to a section for `version`, below a new, empty section
+ * "Unreleased".
+ */
 export function withRelease(changelog, version) {
   return changelog.replace(UNRELEASED, (_, notes) => `## Unreleased\n\n## ${version}${notes}`);
 }

@@ -1,5 +1,6 @@
-// Makes a release out of a clean checkout: builds and tests it, sets the new version in every package, the image, the chart and
-// CHANGELOG.md, records its names and data, commits and tags. Pushing the tag publishes (.github/workflows/release.yml).
+// Makes a release from a clean checkout. It builds and tests the checkout, and sets the new version in every package,
+// the image, the chart and CHANGELOG.md. Then it records the release's public names and data, commits, and creates a
+// tag. Pushing the tag publishes the release (.github/workflows/release.yml).
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -20,7 +21,10 @@ A step of the tests that has passed for these files is not repeated, so the comm
 /** The stages that test the product. The workflow that the tag starts also runs the stage `tooling`. */
 const STAGES = ['check', 'unit', 'integration', 'system', 'extended', 'release'];
 
-/** What precedes the version in the files that nx does not know. The manifest is edited as the chart would render it. */
+/**
+ * For each file that nx does not update, a pattern for the text before the version. The Kubernetes manifest is edited
+ * so that it matches what the chart would render.
+ */
 const VERSIONED = {
   'docker/Dockerfile': /^(ARG VERSION=).+$/gm,
   'docker/chart/Chart.yaml': /^((?:version|appVersion): ).+$/gm,
@@ -98,10 +102,12 @@ async function release({ bump, 'dry-run': dryRun, 'skip-tests': skipTests }) {
   console.log(`\n${tag} is committed and tagged. To publish it: git push --follow-tags`);
 }
 
-/** Adds the names and data that later releases must keep, and checks that the tests can open that data. */
+/**
+ * Records the names and data that later releases must keep supporting, and checks that the tests can open those data.
+ */
 function record(version) {
   try {
-    // The bundled commands contain the version, and write it into backups.
+    // Build again, because the bundled commands contain the version, and write it into backups.
     show('npm', 'run', 'build');
     show('npx', 'tsx', 'tools/release/record.ts', version);
     git('add', `tools/release/testdata/${version}`);

@@ -24,7 +24,7 @@ const STUB_OUTPUT = /(?<=^stub: ).+/gm;
 
 let repository: string;
 
-/** This checkout as a repository of its own, in which a release can be made. */
+/** Copies this checkout into a separate repository, in which a release can be made. */
 beforeAll(async () => {
   repository = await mkdtemp(join(tmpdir(), 'seaworthy-release-'));
   const { stdout } = await run('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
@@ -33,7 +33,7 @@ beforeAll(async () => {
   for (const file of stdout.split('\0').filter((name) => name !== '')) {
     await mkdir(join(repository, dirname(file)), { recursive: true });
     await cp(join(root, file), join(repository, file)).catch((cause: NodeJS.ErrnoException) => {
-      // A file that was removed, but not yet from the index.
+      // The file was deleted, but is still in git's index.
       if (cause.code !== 'ENOENT') throw cause;
     });
   }
@@ -50,7 +50,7 @@ beforeAll(async () => {
 
 afterAll(() => rm(repository, { recursive: true, force: true }));
 
-it('refuses to release without notes, before it builds, and warns that --since has no effect', async () => {
+it('the release command refuses missing notes before it builds, and warns that --since has no effect', async () => {
   await expect(release(['--since', 'v0.1.0'])).rejects.toMatchObject({
     code: 1,
     stdout: '',
@@ -58,17 +58,17 @@ it('refuses to release without notes, before it builds, and warns that --since h
   });
 });
 
-it.each(['0.0.1', CURRENT])('refuses the version %s, which is not newer', async (version) => {
+it.each(['0.0.1', CURRENT])('the release command refuses the version %s, which is not newer than the current version', async (version) => {
   await expect(release(['--bump', version])).rejects.toThrow(`expected a version after ${CURRENT}`);
 });
 
-it('stops before it writes anything if a test fails', async () => {
+it('the release command stops before it writes anything if a test fails', async () => {
   await writeNotes();
   await expect(release([], { CI_EXIT_CODE: '1' })).rejects.toThrow('.ci/run');
   expect(await git('status', '--porcelain')).toBe('');
 });
 
-it('rehearses a release, and makes it', async () => {
+it('the release command performs a dry run, and then makes the release', async () => {
   await writeNotes();
   const rehearsal = await release(['--dry-run']);
   expect(rehearsal.match(STUB_OUTPUT)).toEqual([
@@ -106,7 +106,7 @@ it('rehearses a release, and makes it', async () => {
   expect(JSON.parse(await read('package.json'))).toMatchObject({ version: NEXT });
 });
 
-it('refuses to release what is not committed, and tells how to call it', async () => {
+it('the release command refuses uncommitted changes, and prints its usage if --bump is missing', async () => {
   await writeFile(join(repository, 'SECURITY.md'), 'Tell somebody else.\n');
   await expect(release()).rejects.toThrow('SECURITY.md');
   await expect(run('node', ['tools/release/release.mjs'], { cwd: repository })).rejects.toThrow(
@@ -114,7 +114,10 @@ it('refuses to release what is not committed, and tells how to call it', async (
   );
 });
 
-/** Installs what is installed here, but for the packages of this repository, which it has itself. */
+/**
+ * Links the installed dependencies into the test repository. The `@seaworthy` packages resolve to the test repository's
+ * own copies.
+ */
 async function linkDependencies(): Promise<void> {
   const [here, there] = [join(root, 'node_modules'), join(repository, 'node_modules')];
   await mkdir(there);
@@ -145,7 +148,10 @@ async function reuseBuild(): Promise<void> {
   );
 }
 
-/** Replaces the long checks, which include this test, by a script that prints its stages, and a variable of nx if it gets that. */
+/**
+ * Replaces the long CI checks, which include this test, with a stub. The stub prints the requested stages, and also one
+ * of nx's variables if it has inherited that variable.
+ */
 async function stubChecks(): Promise<void> {
   const script = 'echo "stub: CI_RESUME=$CI_RESUME $*$NX_CACHE_DIRECTORY"; exit "${CI_EXIT_CODE:-0}"';
   await writeFile(join(repository, '.ci/run'), script);

@@ -27,7 +27,7 @@ afterAll(() => rm(scratch, { recursive: true, force: true }));
 
 const newFolder = (): Promise<string> => mkdtemp(join(scratch, 'data-'));
 
-it.each(releasesWith('store.json.br'))('the store of %s opens with all that it held', async (release) => {
+it.each(releasesWith('store.json.br'))('the store of %s opens with all of its contents', async (release) => {
   const folder = await newFolder();
   const expected = await unpack<StoreContents>(fileOf(release, 'store.json.br'), folder);
   const { clusterId, firstPeerPort, access, history, session } = expected;
@@ -37,7 +37,7 @@ it.each(releasesWith('store.json.br'))('the store of %s opens with all that it h
       expect(await readKeys(kv, history.past)).toEqual(history.keys);
       expect(await readChanges(kv, history.past, history.last)).toEqual(history.changes);
     }
-    // A repeated write gets its first answer, and the keys then show that it was not applied again.
+    // A repeated write gets its original answer, and the check of the keys below shows that it was not applied again.
     if (session !== undefined)
       expect(await sendFirstWrite(servers, access, session.id)).toBe(session.revision);
     await expectContents(servers, kv, expected);
@@ -46,7 +46,7 @@ it.each(releasesWith('store.json.br'))('the store of %s opens with all that it h
 });
 
 describe.each(releasesWith('backups.json.br'))('the backups of %s', (release) => {
-  it.each(['plain', 'encrypted'])('restore all that they held: %s', async (kind) => {
+  it.each(['plain', 'encrypted'])('restore all of their contents: %s', async (kind) => {
     const folder = await newFolder();
     const expected = await unpack<Contents>(fileOf(release, 'backups.json.br'), folder);
     const flags = kind === 'plain' ? [] : ['--key-file', join(folder, 'backup.key')];
@@ -80,7 +80,7 @@ it.concurrent.each(releasesWith('run.json.br'))(
     const readResults = (): Promise<string> => readFile(join(folder, 'results.json'), 'utf8');
     const stored = await readResults();
     await analyze(folder);
-    // The results include the duration of the check, so unchanged ones were not computed again.
+    // The results include the duration of the check, so identical results would mean that the check did not run again.
     expect(await readResults()).not.toBe(stored);
     expect(await readCounts(folder)).toEqual(expected);
   },

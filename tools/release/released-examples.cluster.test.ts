@@ -7,7 +7,7 @@ import { ManualPrograms } from '../docs/manual-programs.test.support.ts';
 import { readExamples } from './examples.ts';
 import { fileOf, releasesWith } from './releases.ts';
 
-/** Each version of a page, under the first release that had it. */
+/** Each distinct version of a page, keyed by the first release that had it. */
 const pages = new Map<string, ManualPage>();
 for (const release of releasesWith('manual.md'))
   for (const [path, page] of readExamples(readFileSync(fileOf(release, 'manual.md'), 'utf8')))

@@ -9,8 +9,8 @@ import { fileOf, releasesWith } from './releases.ts';
 const releases = releasesWith('names.txt');
 const current = await publicNames();
 
-// The lists are not snapshots, so that regenerating cannot remove a name from them.
-it.each(releases)('the names of %s still exist, at least as deprecated aliases', (release) => {
+// The lists are not Vitest snapshots, so that updating snapshots cannot remove a name from them.
+it.each(releases)('the public names of release %s still exist, at least as deprecated aliases', (release) => {
   expect(missingNames(readFileSync(fileOf(release, 'names.txt'), 'utf8'), current)).toEqual([]);
 });
 
@@ -20,7 +20,7 @@ it('each release in the changelog after 0.1.0 is recorded', () => {
   expect(versions.filter((version) => !releases.includes(version))).toEqual(['0.1.0']);
 });
 
-it('a removed name is reported, and an added one is not', () => {
+it('the comparison of public names reports a removed name, but not an added name', () => {
   const before = new Map(Object.entries({ 'command get': ['--raw', '--json'], 'route GET /': [] }));
   const after = new Map(Object.entries({ 'command get': ['--json', '--new'], 'command put': [] }));
   expect(missingNames(formatNames(before), after)).toEqual(['command get: --raw', 'route GET /']);

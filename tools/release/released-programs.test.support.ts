@@ -1,4 +1,5 @@
-// Runs the programs in `programs/`, each of which ran on the release that its folder names, as a user's project would.
+// Runs the programs in `programs/` as a user's project would. Each program worked on the release that its folder is
+// named after.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
@@ -13,7 +14,9 @@ import { FAULTY_TWINS, type FaultyTwin } from './faulty-twins.test.support.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const PROGRAMS = fileURLToPath(new URL('programs', import.meta.url));
-/** Another built checkout shows that a program did run on its release. */
+/**
+ * Set `RELEASED_PROGRAMS_CHECKOUT` to another built checkout to confirm that a program really works on its own release.
+ */
 const MODULES = join(resolve(process.env['RELEASED_PROGRAMS_CHECKOUT'] ?? ROOT), 'node_modules');
 const TIMEOUT_MS = 540_000;
 
@@ -52,7 +55,7 @@ function listPrograms(): Program[] {
 }
 
 function isInstalled(command: string): boolean {
-  // Its client may be there without an engine.
+  // The Docker client may be installed without a running engine.
   if (command === 'docker') return process.env['SEAWORTHY_TEST_DOCKER'] === '1';
   return spawnSync('sh', ['-c', 'command -v "$0"', command]).status === 0;
 }
@@ -77,7 +80,9 @@ function startTwin(project: string, cwd: string, twin: FaultyTwin, topology: str
     : new TestProcess(process.execPath, [join(project, 'twins/verify.mjs')], options);
 }
 
-/** Defines a test for each of the slow programs and faulty twins, or of the quick ones. Every program must also compile. */
+/**
+ * Defines a test for each program and faulty twin of the given kind, slow or quick. Every program must also compile.
+ */
 export function testPrograms(kind: 'quick' | 'slow'): void {
   let project: string;
   let diagnostics: string[];
@@ -121,12 +126,12 @@ export function testPrograms(kind: 'quick' | 'slow'): void {
         expectHere({ code, hasResults: existsSync(file) }, output).toEqual({ code: 1, hasResults: true });
         const { verdict, checks, application } = JSON.parse(await readFile(file, 'utf8')) as Results;
         expectHere(verdict, output).toBe('invalid');
-        // A crash or an outage would make the run invalid too.
+        // Check the twin's own checker, because a crash or an outage would make the run invalid too.
         expectHere(checks.find(({ name }) => name === twin.check)?.verdict, output).toBe('invalid');
         expectHere(application === undefined ? 'cluster' : 'application', output).toBe(topology);
       });
 
-  it('the declarations of the packages, and the files that programs share, compile', () => {
+  it('the type declarations of the packages and the shared support files compile', () => {
     expect(diagnostics.filter((message) => !/^\d[^/]*\/(?!support\/)/.test(message))).toEqual([]);
   });
 }

@@ -23,7 +23,10 @@ export function fileOf(release: string, part: Part): string {
   return join(folderOf(release), part);
 }
 
-/** The releases that must have `part`. A missing file thus fails its test instead of removing it. */
+/**
+ * The releases that must have `part`. The list does not depend on which files exist, so a missing file makes its test
+ * fail instead of disappear.
+ */
 export function releasesWith(part: Part): string[] {
   const recorded = readdirSync(TESTDATA).filter((name) => /^\d/.test(name));
   const releases = new Set([...Object.keys(EARLY_RELEASES), ...recorded]);

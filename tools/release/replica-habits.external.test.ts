@@ -1,4 +1,5 @@
-// Restarts a service with each habit that an earlier release allowed. It must have its rows afterwards, or stop with its data intact.
+// Restarts a service with each habit, which is a way of writing a state machine that an earlier release allowed.
+// Afterwards, the service must either have all of its rows, or have stopped with its data intact.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -42,7 +43,7 @@ beforeAll(async () => {
 });
 afterAll(() => rm(root, { recursive: true }));
 
-/** Makes one module of the replica library of a release, from its sources in the history. */
+/** Bundles the replica library of a release into one module, from its sources in the git history. */
 async function bundleRelease(release: string, commit: string): Promise<void> {
   const folder = join(root, release);
   await mkdir(folder);
@@ -81,7 +82,8 @@ async function runUntil(event: RestartEvent, habit: Habit, hasResults: boolean, 
     return { code: await child.exited({ timeoutMs: 120_000 }), stdout: child.stdout, output: child.output };
   }
   const release = /from (.+)/.exec(event)?.[1];
-  // The earlier releases start a new cluster alike with and without the option, which 0.4.0 refuses.
+  // The earlier releases are run without the option, which 0.4.0 refuses. It makes no difference when they start a new
+  // cluster.
   const first = await (release === undefined
     ? run({})
     : run({ library: pathToFileURL(join(root, release, 'replica.mjs')).href }, ''));
@@ -106,7 +108,7 @@ async function expectRestart(event: RestartEvent, habit: Habit, hasResults: bool
   const isUncovered = event.includes('0.4.0') || (event.includes('large') && !hasResults && !habit.isBinary);
   if (isUncovered && habit.options === undefined && (habit.firstReplay === undefined || habit.needsDigest))
     expect(report.warnings).toEqual(['replay_unverified']);
-  // Nothing can show that this replay went wrong, so the warning is all that the member has to offer.
+  // The member cannot detect that this replay went wrong, so it can only warn.
   if (isUncovered && habit.needsDigest === true) return;
   expect(report.rows).toBe('1a 2b 3c 4d');
   if (habit.firstReplay !== 'wrong' && habit.options === undefined) expect(report.atStart).toBe('1a 2b 3c');

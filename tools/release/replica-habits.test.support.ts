@@ -1,5 +1,5 @@
-// The table of habits: state machines that an earlier release allowed, as source text, and the service that runs them.
-// Each machine keeps rows under ids that count from 1.
+// The table of habits, and the service that runs them. A habit is the source text of a state machine that an earlier
+// release allowed. Each state machine stores rows under ids that count from 1.
 
 /** What happens before the restart. */
 export const EVENTS = [
@@ -13,7 +13,10 @@ export const EVENTS = [
 export type RestartEvent = (typeof EVENTS)[number];
 
 export interface Habit {
-  /** The body of a class that extends `Rows`. `late` is declared after the start. */
+  /**
+   * The body of a class that extends `Rows`. It may use `late`, a constant that is declared only after the replica has
+   * started.
+   */
   readonly methods: string;
   readonly usesSqlite?: boolean;
   /** Whether `apply` gets entries, and the snapshot is bytes. */
@@ -21,7 +24,10 @@ export interface Habit {
   readonly options?: string;
   /** False if the service works only until its first snapshot. */
   readonly canRestore?: boolean;
-  /** Set if the first replay is always repeated: `wrong` if its state is wrong, and `whole` if it is right. */
+  /**
+   * Set if the first replay is always repeated. It is `wrong` if the first replay produces a wrong state, and `whole`
+   * if it produces the right state.
+   */
   readonly firstReplay?: 'wrong' | 'whole';
   /** Whether the member stops after the deployment, since it cannot confirm the second replay. */
   readonly stopsAtDeployment?: boolean;
@@ -33,7 +39,10 @@ export interface Habit {
 
 const ASYNCHRONOUS = 'apply(text) { queueMicrotask(() => late.suffix); return this.add(text); }';
 
-/** These use what the program declares after the start, so their behaviour can depend on the runtime. */
+/**
+ * These habits use a constant that the program declares after the replica has started, so their behaviour can depend on
+ * the runtime.
+ */
 export const HABITS_OF_APPLY: Readonly<Record<string, Habit>> = {
   'follows the manual': { methods: '' },
   'catches a harmless error': {
@@ -54,7 +63,10 @@ export const HABITS_OF_APPLY: Readonly<Record<string, Habit>> = {
   'does so, and says when to replay': { methods: ASYNCHRONOUS, options: "replay: 'after'" },
 };
 
-/** These restart correctly on a new machine, but most cannot go back to an earlier state. */
+/**
+ * These habits restore correctly into a new state machine, but most cannot return a used state machine to an earlier
+ * state.
+ */
 export const HABITS_OF_RESTORE: Readonly<Record<string, Habit>> = {
   'restores with Object.assign': {
     methods: 'restore({ rows, nextId }) { Object.assign(this.rows, rows); this.nextId = nextId; }',
@@ -130,7 +142,10 @@ export interface Service {
   readonly port: number;
   /** The module of `@seaworthy/replica`. */
   readonly library: string;
-  /** A first start adds the rows a, b and c, and then ends in this way. A restart adds the row d. */
+  /**
+   * With `stop` or `kill`, this is a first start, which adds the rows a, b and c, and then ends in that way. With
+   * `restart`, the service adds the row d.
+   */
   readonly end: 'stop' | 'kill' | 'restart';
   readonly hasResults: boolean;
   /** Whether a first start takes a snapshot after its first row. */

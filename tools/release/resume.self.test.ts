@@ -17,7 +17,7 @@ async function shell(script: string, resume = '1'): Promise<string> {
   return (await promisify(execFile)('bash', ['-c', script], { cwd: join(scratch, 'clone'), env })).stdout;
 }
 
-/** The names of the steps that were not left out. */
+/** Runs the steps, and returns the names of the steps that were not skipped. */
 async function perform(steps: string, resume?: string): Promise<string[]> {
   const output = await shell(`source "$scripts/passed.sh"; source "$scripts/steps.sh"; ${steps}; :`, resume);
   return output.match(/(?<=^(?:ok|FAILED): )\w+/gm) ?? [];
@@ -34,14 +34,14 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
   });
   afterEach(() => rm(scratch, { recursive: true, force: true }));
 
-  it('run again only if they have failed, or prepare the others', async () => {
+  it('run again only if they have failed, or if they prepare other steps', async () => {
     expect(await perform('step tests false; code_step chaos true')).toEqual(['tests', 'chaos']);
     expect(await perform(STEPS)).toEqual(['build', 'tests']);
     expect(await perform(STEPS)).toEqual(['build']);
     for (const off of ['', '0']) expect(await perform(STEPS, off)).toEqual(['build', 'tests', 'chaos']);
   });
 
-  it('fail if a sequence of them dies in the background', async () => {
+  it('fail if a background sequence of steps exits with an error', async () => {
     const steps = 'a() { step a true; }; b() { exit 3; }; together a b; summary; :';
     const output = await shell(`source "$scripts/passed.sh"; source "$scripts/steps.sh"; ${steps}`);
     expect(output).toContain('1 passed, 1 failed');
@@ -57,7 +57,7 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     ['README.md', ['build', 'tests']],
     ['docs/picture.png', ['build', 'tests']],
     ['code.ts', ['build', 'tests', 'chaos']],
-  ])('run again if they read %s, which has changed', async (file, expected) => {
+  ])('run again if they read the changed file %s', async (file, expected) => {
     await perform(STEPS);
     await shell(commit(file));
     expect(await perform(STEPS)).toEqual(expected);
@@ -68,14 +68,14 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     ['a.slow.cluster.test.ts', ['lint']],
     ['a.sweep.test.support.ts', ['lint', 'tests', 'sweeps']],
     ['a.test.ts', ['lint', 'tests', 'sweeps']],
-  ])('depend on a nightly test only if they run or check it: %s', async (file, expected) => {
+  ])('run again after a change to a nightly test only if they run or lint that test: %s', async (file, expected) => {
     const steps = "check_step lint true; step tests true; run_step 'code sweep' sweeps true";
     await perform(steps);
     await shell(commit(file));
     expect(await perform(steps)).toEqual(expected);
   });
 
-  it('count for nothing while files are not committed, or change during a step', async () => {
+  it('are not remembered as passed if files are uncommitted, or change during a step', async () => {
     await perform(`step tests bash -c '${commit('code.ts')}'`);
     await shell('git reset -q --hard HEAD~1');
     expect(await perform(STEPS)).toEqual(['build', 'tests', 'chaos']);

@@ -1,6 +1,7 @@
-// Sends the same requests, made by chance, to an etcd and to this server, and compares the answers letter by letter, but for ids.
-// Then compares a generated run on three nodes of each.
-// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000] [--steps 30] [--etcd PROGRAM]   (3.4 to 3.6; default: etcd on the path)
+// Sends the same random requests to etcd and to this server, and checks that the answers are identical apart from ids.
+// Then it compares a generated run on three nodes of each.
+// npx nx run tools:compare-etcd [--seeds 1..5] [--requests 2000] [--steps 30]
+//   [--etcd PROGRAM: version 3.4 to 3.6; default: etcd on the path]
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
@@ -18,9 +19,9 @@ const { values: flags } = parseArgs({
     etcd: { type: 'string', default: 'etcd' },
   },
 });
-/** Changes nothing, and waits for a leader. */
+/** An empty transaction, which changes nothing but waits for a leader. */
 const READY = { path: 'kv/txn', body: {} };
-/** Of each seed. */
+/** The number of differences that are printed for each seed. */
 const SHOWN = 6;
 const [from, to = from] = flags.seeds.split('..').map(Number);
 const version = await etcdVersion(flags.etcd);
@@ -36,7 +37,7 @@ async function ask(endpoint, { path, body }) {
   return { status: response.status, body: withoutIds(await response.json()) };
 }
 
-/** Translates what etcd's versions answer differently to what this server answers. */
+/** Normalizes the answers that differ between versions of etcd to the form that this server uses. */
 function translated({ status, body }) {
   // Before 3.5, a failed precondition has a status of its own.
   if (status === 412 && version.startsWith('3.4.')) return { status: 400, body };
@@ -44,9 +45,9 @@ function translated({ status, body }) {
   return status >= 400 ? { status, body: { error: body.message, ...body } } : { status, body };
 }
 
-/** What differs between any two clusters. */
+/** Removes the fields that differ between any two clusters. */
 function withoutIds(value) {
-  // Leases are in no order that would mean anything.
+  // Sort the leases, because their order has no meaning.
   if (Array.isArray(value)) return value.map(withoutIds).sort((a, b) => (a.ID ?? 0) - (b.ID ?? 0));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(
@@ -56,14 +57,16 @@ function withoutIds(value) {
   );
 }
 
-/** Where a transaction has an old revision in it and a lease that is gone, either may be told. */
+/**
+ * If a transaction refers to both an old revision and a lease that no longer exists, a store may report either error.
+ */
 function haveTwoReasons({ path }, answers) {
   return (
     path === 'kv/txn' && answers.every(({ status, body }) => status >= 400 && [5, 11].includes(body.code))
   );
 }
 
-/** Resolves with what differed. */
+/** Resolves with the requests whose answers differed. */
 async function compare(seed, clusters) {
   const endpoints = clusters.map((cluster) => cluster.endpoints[0]);
   const requests = new Requests(seed);
@@ -84,7 +87,7 @@ async function compare(seed, clusters) {
       });
     }
   }
-  // The last event of all tells that there is none before it any more.
+  // Once a watch has delivered this final event, all earlier events have arrived.
   const end = requests.end();
   for (const request of end) await Promise.all(endpoints.map((endpoint) => ask(endpoint, request)));
   for (const { request, pair } of watches) {

@@ -1,5 +1,5 @@
-// Three servers in containers, for the scenarios that need real ones. The cluster owns the network, the volumes and the
-// published ports; a scenario chooses the image and its options, and decides when a server is ready.
+// Three servers in containers, for the scenarios that need real containers. The cluster owns the network, the volumes
+// and the published ports. A scenario chooses the image and its options, and decides when a server is ready.
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
@@ -15,7 +15,7 @@ export async function docker(...args) {
   return (await run('docker', args, { maxBuffer: MAX_OUTPUT_BYTES })).stdout.trim();
 }
 
-/** The image of `offline-base-image.sh`, or undefined where that was not built. */
+/** The image that `offline-base-image.sh` builds, or undefined if it has not been built. */
 export function offlineBaseImage() {
   const image = 'seaworthy-base:bookworm';
   return docker('image', 'inspect', image).then(
@@ -34,7 +34,7 @@ export class ContainerCluster {
     this.#ports = ports;
   }
 
-  /** `NODES`, and for each further port a node that may join them. */
+  /** The nodes in `NODES`, plus one node that may join them for each additional port. */
   get nodes() {
     return this.#ports.map((_, at) => `n${at + 1}`);
   }

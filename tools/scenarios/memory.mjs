@@ -1,7 +1,8 @@
-// Fills clusters in containers of 512 MiB in different ways: writes must be refused, and no server may be killed for lack of memory.
+// Fills clusters in containers of 512 MiB in different ways. Writes must be refused once the store is full, and no
+// server may be killed for lack of memory.
 // npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
-//   [--value-bytes 64,4096: one run of the scenario saturate for each]
-//   [--node 24,20] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario clients
+//   [--value-bytes 64,4096: the scenario "saturate" runs once for each size]
+//   [--node 24,20] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario "clients"
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -32,7 +33,7 @@ const { values: options } = parseArgs({
     steps: { type: 'string', default: '' },
     seed: { type: 'string', default: '1' },
     port: { type: 'string' },
-    // The bundle of an earlier release, which then writes the store that is too large.
+    // The bundle of an earlier release. If it is given, that release writes the oversized store.
     old: { type: 'string' },
   },
 });
@@ -40,7 +41,10 @@ const IMAGE = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
 const MEBIBYTES = Number(options.mebibytes);
 const VALUE_SIZES = options['value-bytes'].split(',').map((text) => positive('--value-bytes', text));
 
-/** Runs `write(0)`, `write(1)` and so on, `width` at a time, until `count` are done or the store is full. Resolves with their number. */
+/**
+ * Runs `write(0)`, `write(1)` and so on, `width` at a time, until `count` writes are done or the store is full.
+ * Resolves with the number of completed writes.
+ */
 async function repeat({ write, width }, count = Infinity) {
   let [next, done, isOver] = [0, 0, false];
   const work = async () => {
@@ -48,7 +52,7 @@ async function repeat({ write, width }, count = Infinity) {
       for (; !isOver && next < count; done++) await write(next++);
     } catch (error) {
       isOver = true;
-      // After a change of the leader, the refusal is the cause of an unknown outcome.
+      // After a change of leader, the error reports an unknown outcome, and has the refusal as its `cause`.
       if (![error.code, error.cause?.code].includes('quota_exceeded')) throw error;
     }
   };
@@ -61,7 +65,7 @@ function puts(kv, valueBytes, width) {
   return { write: (number) => kv.put(`k${number.toString(36)}`, value), width };
 }
 
-/** Fills the store, and does to the full store what needs the most memory. */
+/** Fills the store, and then runs the operations that need the most memory on the full store. */
 async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
   const count = await repeat(load);
   const [used, quota] = [
@@ -70,7 +74,7 @@ async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
   ];
   await say(`refused after ${count} writes, at ${inMib(used)} of ${inMib(quota)}`);
   await kv.backup(join(directory, 'backup'));
-  // The answer of etcd's API is a single message, so it may be refused.
+  // etcd's API answers with a single message, so the server may refuse this request.
   const everything = JSON.stringify({ key: 'AA==', range_end: 'AA==' });
   const ranges = await Promise.all(
     Array.from({ length: 8 }, () => cluster.request('n2', '/v3/kv/range', 'POST', everything)),
@@ -81,7 +85,7 @@ async function fillAndUse({ cluster, kv, say, directory }, load, rounds) {
   await kv.moveLeader('n1');
   await cluster.pause('n3');
   for (let round = 0; round < rounds; round++) {
-    // A backup that no client reads keeps the pages of its revision.
+    // A backup that no client reads keeps the pages of its revision in memory.
     const { ok } = await cluster.request('n2', '/v1/backups', 'POST');
     assert.ok(ok || round > 0, 'no backup could be begun');
     await repeat(load, count - load.width);
@@ -107,7 +111,7 @@ async function untilCaughtUp(cluster, node) {
 
 async function readAndDelete(kv) {
   assert.notEqual(await kv.get('k0'), null);
-  // On a busy machine the leader may change meanwhile, and the outcome of an attempt is unknown then.
+  // Retry, because on a busy machine the leader may change meanwhile, which leaves the outcome of an attempt unknown.
   await until('a deletion', () => kv.deleteRange({ prefix: 'k' }), {
     retryOnError: true,
     timeoutMs: 300_000,
@@ -126,7 +130,7 @@ function untilQuota(cluster, what, isRight) {
 
 const SCENARIOS = {
   large: {
-    // So few entries would all stay in the log, and n3 would need no snapshot.
+    // This load has so few entries that by default all of them would stay in the log, and n3 would need no snapshot.
     first: { flags: ['--keep-entries', '10'] },
     run: (place) => fillAndUse(place, puts(place.kv, MIB, 16), 6),
   },
@@ -187,7 +191,7 @@ const SCENARIOS = {
   },
   raised: {
     first: { flags: ['--keep-entries', '10'] },
-    // Leases fill the JavaScript heap, which keeps the size that it had at the start.
+    // Leases fill the JavaScript heap, whose limit is fixed at the start and does not rise with the container's limit.
     async run({ cluster, kv, say }) {
       await kv.moveLeader('n1');
       const usual = await untilQuota(cluster, 'set', (quota) => quota > 0);
@@ -214,7 +218,7 @@ const SCENARIOS = {
       const value = randomBytes(100_000);
       const write = (number) => kv.put(`k${number.toString(36)}`, value, { timeoutMs: 30_000 });
       const filled = repeat({ write, width: 16 });
-      // A release without a default quota takes writes until it is killed.
+      // A release without a default quota accepts writes until it is killed.
       await (options.old === undefined ? filled : assert.rejects(filled));
       await cluster.discard(NODES);
       await cluster.start(NODES);

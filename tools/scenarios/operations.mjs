@@ -1,5 +1,6 @@
-// Does to a cluster in containers what operators do over the years, all within a minute and while clients write: renews certificates,
-// changes users and tokens, takes a backup while a node is killed, upgrades node by node, and restores the backup.
+// Performs years' worth of routine operations on a cluster in containers, within a minute and while clients write. It
+// renews certificates, changes users and tokens, takes a backup while a node is killed, upgrades node by node, and
+// restores the backup.
 // npx nx run tools:operations
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -93,7 +94,7 @@ class Cluster extends ContainerCluster {
   }
 }
 
-/** Certificates that the user in the container can read. */
+/** Creates certificates that the user in the container can read. */
 async function makeCertificates(directory, ...who) {
   await certs(join(directory, 'tls'), ...who);
   for (const name of await readdir(join(directory, 'tls'))) {

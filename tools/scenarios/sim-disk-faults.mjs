@@ -1,5 +1,5 @@
-// Five simulated nodes, of which two have disks that rot, tear writes and send them elsewhere, again and again, while
-// leaders crash and are cut off. Nothing acknowledged may be lost, and every node must come back to duty by itself.
+// Simulates five nodes, two of which have disks that repeatedly corrupt data, tear writes and misdirect writes, while
+// leaders crash and are cut off. No acknowledged write may be lost, and every node must recover by itself.
 // npx nx run tools:sim-disk-faults [--seeds 1..1000] [--fragile 2]
 import { parseArgs } from 'node:util';
 
@@ -51,8 +51,9 @@ function faultsOf(seed) {
 }
 
 /**
- * Three nodes commit what the two others miss; then two disks of the three are damaged, the third node is cut off, and the
- * two others are back: a node that votes without a memory elects one of those.
+ * Three nodes commit entries while the other two are cut off. Then the disks of two of the three nodes are damaged, the
+ * third node is cut off, and the two lagging nodes return. If a damaged node voted although it has lost entries, it
+ * would elect one of the lagging nodes.
  */
 function siege(random, weak, atMs) {
   const [one, two] = weak;

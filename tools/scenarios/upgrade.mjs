@@ -1,5 +1,5 @@
-// Replaces the nodes of an older release by those of this one, one after the other, while clients write.
-// npx nx run tools:upgrade [--from DIRECTORY: a built checkout, in place of the last release]
+// Upgrades the nodes of a cluster from an older release to this checkout, one at a time, while clients write.
+// npx nx run tools:upgrade [--from DIRECTORY: a built checkout, instead of the last release]
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -35,7 +35,10 @@ async function write(kv, key, load) {
   }
 }
 
-/** The highest feature level of a built checkout. The first release, of level 1, lacks the module. */
+/**
+ * The highest feature level of a built checkout. The first release has level 1, and lacks the module that defines the
+ * level.
+ */
 async function featureLevelOf(checkout) {
   const module = resolve(checkout, 'packages/kv-server/dist/machine/entries/level.js');
   return existsSync(module) ? (await import(pathToFileURL(module).href)).NEWEST_LEVEL : 1;

@@ -1,4 +1,5 @@
-// A toolchain takes minutes to install and test, and the package tests install the archives already.
+// These tests do not run the scripts. Installing and testing a toolchain takes minutes, and the package tests already
+// install the archives.
 import { execFileSync } from 'node:child_process';
 
 import { expect, it } from 'vitest';
@@ -9,7 +10,7 @@ it.skipIf(process.platform === 'win32').each([
   ['npm pack', installFromTarballs],
   ['npm install --allow-git', installFromGit],
   ['docker build', buildImage],
-])('the script with `%s` finds its commands, and is well-formed', (command, script) => {
+])('the generated script contains `%s`, and is valid bash', (command, script) => {
   expect(script()).toContain(command);
   expect(() => execFileSync('bash', ['-n'], { input: script() })).not.toThrow();
 });

@@ -1,4 +1,4 @@
-// Shell scripts for a `UserAccount`. The commands that install are read from the manual.
+// Shell scripts for a `UserAccount`. The installation commands are read from the manual.
 import { ManualPage } from '@seaworthy/test-support';
 
 export function installFromTarballs(): string {
@@ -9,7 +9,10 @@ export function installFromGit(): string {
   return inNewProject('git', commandsWith('git+'), 'seaworthy');
 }
 
-/** Builds the image from the sources, on a base image that has the account's toolchain, and writes to a container of it. */
+/**
+ * Builds the image from the sources, on a base image that has the account's toolchain. Then it starts a container from
+ * the image, and writes to the server in it.
+ */
 export function buildImage(): string {
   return `
 name=seaworthy-toolchain-$$

@@ -1,4 +1,4 @@
-// Runs what the README and the guide to installing tell users to run, with every supported Node.js and npm.
+// Runs the commands from the README and the installation guide, with every supported version of Node.js and npm.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -41,7 +41,10 @@ async function stepsInClone(account: UserAccount): Promise<void> {
   await step(account, 'npm test', 'cd seaworthy && npm test');
 }
 
-/** These read only the clone's commit, so nothing that happens in the clone disturbs them. */
+/**
+ * These steps read only the committed files of the clone, so the steps that run in the clone at the same time do not
+ * disturb them.
+ */
 async function stepsFromCommit(account: UserAccount): Promise<void> {
   await step(account, 'git', installFromGit());
   await step(account, 'image', buildImage());

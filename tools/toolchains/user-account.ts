@@ -11,7 +11,10 @@ export interface Toolchain {
   readonly npm?: string;
 }
 
-/** How this machine reaches the registry and the container engine. No other variable is inherited. */
+/**
+ * The environment variables that tell how this machine reaches the registry and the container engine. No other variable
+ * is inherited.
+ */
 const INHERITED =
   /^(NODE_EXTRA_CA_CERTS|(HTTPS?|NO)_PROXY|NPM_CONFIG_REGISTRY|DOCKER_HOST|SEAWORTHY_BASE_IMAGE)$/i;
 const STEP_TIMEOUT = '30m';
@@ -40,7 +43,8 @@ export class UserAccount {
     mkdirSync(join(this.#folder, 'home'));
     rmSync(this.#logs, { recursive: true, force: true });
     mkdirSync(this.#logs, { recursive: true });
-    // Unlike the npm package `node`, the build of conda-forge has the npm of its release.
+    // Unlike the npm package `node`, the conda-forge build includes the npm version that ships with that Node.js
+    // release.
     const prefix = join(this.#folder, 'toolchain');
     execFileSync('micromamba', ['create', '-y', '-q', '-p', prefix, '-c', 'conda-forge', `nodejs=${node}`]);
     execFileSync('git', ['clone', '--quiet', repository, join(this.#folder, 'seaworthy')]);

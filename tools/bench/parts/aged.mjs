@@ -5,13 +5,14 @@ import { Loader } from '../load/loader.mjs';
 import { Rounds } from './rounds.mjs';
 
 const PUTS = { mix: { put: 1 }, keys: 10_000, valueBytes: 256, inFlight: 256, rounds: 1, warmupSeconds: 0 };
-/** The memory is sampled after each. */
+/** The number of slices into which the run is divided. Memory is sampled after each slice. */
 const SLICES = 60;
 const PUTS_PER_HEAT_SECOND = 30_000;
 
 /**
- * Overwrites keys at full speed for ten minutes, which keeps the history full. The second half, with all its snapshots, is
- * compared with the first seconds for CPU time per put, and with the first half for the peak of memory.
+ * Overwrites keys at full speed for ten minutes, which keeps the history full. The second half of the run, including
+ * all of its snapshots, is then evaluated. Its CPU time per put is compared with the first seconds, and its peak memory
+ * with the first half.
  */
 export async function measureAged({ directory, ageSeconds, heatSeconds }) {
   const cluster = await startSeaworthy(directory);
@@ -21,7 +22,8 @@ export async function measureAged({ directory, ageSeconds, heatSeconds }) {
   const addCpu = async (system, runs) =>
     measured.add('aged store', system, { ...costOf(runs), historyMiB: await historyMibOf(cluster) });
 
-  // Counted, not timed: on any machine the code is optimized after the first part, and the history not full after the second.
+  // These two phases run for a number of puts, not for a time. On any machine, the code is then optimized after the
+  // first phase, and the history is not yet full after the second.
   const putSome = async () => {
     const runs = [];
     while (putsIn(runs) < heatSeconds * PUTS_PER_HEAT_SECOND) runs.push(await put(1));

@@ -6,7 +6,7 @@ import { Rounds } from './rounds.mjs';
 /** The check takes a minute, and then deletes its keys. */
 const CHECK_MS = 150_000;
 
-/** `etcdctl check perf` itself, once against three new nodes of each system. */
+/** Runs the real `etcdctl check perf` once against three new nodes of each system. */
 export async function measureCheckPerf({ directory, etcd, checkPerfLoad }) {
   const measured = new Rounds();
   for (const start of [startSeaworthy, etcd.start]) {

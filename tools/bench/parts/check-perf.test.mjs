@@ -9,10 +9,10 @@ it.each([
       'FAIL: Throughput too low: 5100 writes/s\nSlowest request took too long: 1.500000s\n',
     [1500, 5100, 12],
   ],
-])('reads %j', (printed, [slowestMs, perSecond, errors]) => {
+])('readCheckPerf reads the figures in %j', (printed, [slowestMs, perSecond, errors]) => {
   expect(readCheckPerf(printed)).toEqual({ slowestMs, perSecond, errors });
 });
 
-it('throws with the output that has no result', () => {
+it('readCheckPerf throws an error that quotes the output if the output has no result', () => {
   expect(() => readCheckPerf('Error: context deadline exceeded')).toThrow('context deadline exceeded');
 });

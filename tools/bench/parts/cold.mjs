@@ -8,7 +8,7 @@ import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { Rounds } from './rounds.mjs';
 
-/** So few keys that filling them warms nothing up. */
+/** There are so few keys that writing them does not warm up the code. */
 const PLAN = { rate: 50, keys: 10, inFlight: 64, rounds: 1, warmupSeconds: 0 };
 const LOADS = [
   { shape: 'cold put', kind: 'put', without: [] },
@@ -16,7 +16,7 @@ const LOADS = [
 ];
 const STEADY_LOAD = { shape: 'steady put', kind: 'put', without: [] };
 
-/** 50 puts a second, and then as many gets, with new servers and a new client in every round. */
+/** Measures 50 puts a second, and then 50 gets a second, with new servers and a new client in every round. */
 export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
   const measured = new Rounds();
   for (let round = 0; round < rounds; round++) {
@@ -30,7 +30,10 @@ export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
   return measured.rows();
 }
 
-/** 50 puts a second on servers and a client that have run at this rate for ten minutes, all systems side by side. */
+/**
+ * Measures 50 puts a second after the servers and the client have run at this rate for ten minutes. All systems run at
+ * the same time.
+ */
 export async function measureSteady({ directory, etcd, rounds, coldSeconds, steadySeconds }) {
   const systems = [];
   for (const start of startersWith(etcd)) systems.push(await startSystem(start, directory));

@@ -25,7 +25,7 @@ export async function timeCommand(program, args) {
   return performance.now() - began;
 }
 
-/** `seaworthy get` from one node and `porcupine check` of 20 operations, as whole processes. */
+/** Times two commands as whole processes: `seaworthy get` against one node, and `porcupine check` on 20 operations. */
 export async function measureCommands({ directory, etcd, rounds }) {
   const history = join(directory, 'history.jsonl');
   await writeFile(history, smallHistory());

@@ -3,9 +3,12 @@ import { startOther, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { measureGroup } from '../measure-group.mjs';
 import { GROUPS } from '../shapes.mjs';
 
-/** The puts that heat a cluster leave the code of other calls cold. */
+/**
+ * The puts that warm up a cluster leave the code for other calls cold, so each load needs at least this much warm-up of
+ * its own.
+ */
 const MIN_WARM_UP_SECONDS = 2;
-/** The loads that the floor has a constant answer for. */
+/** The loads that the floor (the gRPC layer alone) can answer with a constant. */
 const WITH_FLOOR = [
   'put 256 B, 1 in flight',
   'put 256 B, 64 in flight',
@@ -17,8 +20,8 @@ const WITH_FLOOR = [
 export const ETCD_API_LOADS = [...WITH_FLOOR, 'renewals of a lease', 'ranges of 1,000 keys'];
 
 /**
- * The shapes with these names, as the same gRPC calls to the leaders of Seaworthy and of etcd, and to the floor. With
- * `against`, the servers of that checkout take the place of both.
+ * Measures the shapes with these names, by sending the same gRPC calls to Seaworthy's leader, to etcd's leader, and to
+ * the floor (the gRPC layer alone). With `against`, the servers of that checkout replace both etcd and the floor.
  */
 export function measureEtcdApi(options, names = ETCD_API_LOADS) {
   const { against, etcd } = options;

@@ -10,7 +10,10 @@ import { Rounds } from './rounds.mjs';
 
 const BURST = { mix: { put: 1 }, keys: 10_000, inFlight: 1000, seconds: 3, rounds: 1, warmupSeconds: 0 };
 
-/** Three idle nodes of each system, side by side: their CPU time, and the largest one's memory before and after a burst. */
+/**
+ * Measures three idle nodes of each system at the same time: their CPU time, and the memory of the largest node before
+ * and after a burst of load.
+ */
 export async function measureIdle({ directory, etcd, idleSeconds }) {
   const clusters = [await startSeaworthy(directory), ...(etcd ? [await etcd.start(directory)] : [])];
   const node = {
@@ -39,7 +42,7 @@ export async function measureIdle({ directory, etcd, idleSeconds }) {
     await loader.stop();
     addMemory('memory at the end of a burst', cluster);
     rests.push(pause(idleSeconds * 2000).then(() => addMemory('memory after a burst', cluster)));
-    // Its error is thrown below.
+    // A rejection is rethrown by `Promise.all` below.
     rests.at(-1).catch(() => undefined);
   }
   await Promise.all(rests);

@@ -11,8 +11,9 @@ import { measureStart } from './start.mjs';
 import { measureWatchers } from './watchers.mjs';
 
 /**
- * What the targets need beside loads. A part gets a directory of its own and returns rows; its caller ends the processes
- * that it leaves. One that `isOnRequest` takes so long that it runs only where `--only` names it, or with `--short`.
+ * The measurements that the targets need in addition to the loads. Each part gets its own directory and returns rows.
+ * The caller stops any processes that the part leaves running. A part with `isOnRequest` takes so long that it runs
+ * only if `--only` names it, or with `--short`.
  */
 export const PARTS = [
   { name: 'start', measure: measureStart },

@@ -9,10 +9,13 @@ import { Loader } from '../load/loader.mjs';
 import { Rounds } from './rounds.mjs';
 
 const FILL = { keyBytes: 64, inFlight: 1000, fill: true, warmupSeconds: 0, rounds: 1, seconds: 0.5 };
-/** For each million keys. */
+/** The time allowed per million keys. */
 const PATIENCE_SECONDS = 120;
 
-/** A new node joins three that hold many keys and have no load, against the mean restart of the followers. */
+/**
+ * Measures how long a new node takes to join three idle nodes that hold many keys. It is compared with the mean time
+ * that the followers take to restart.
+ */
 export async function measureJoin({ directory, keys, valueBytes }) {
   const patience = PATIENCE_SECONDS * Math.max(1, keys / 1e6);
   const cluster = await startSeaworthy(directory);
@@ -22,7 +25,7 @@ export async function measureJoin({ directory, keys, valueBytes }) {
   await until('the snapshots to be written', () => !isWritingSnapshot(directory), {
     timeoutMs: patience * 1000,
   });
-  // The snapshots of the followers differ in age, and so does the log that each replays.
+  // Restart both followers, because their snapshots differ in age, and so each replays a different amount of log.
   const first = await timeRestart(cluster, patience);
   const second = await timeRestart(cluster, patience, { afterLeader: 2 });
   const measured = new Rounds();
@@ -40,7 +43,10 @@ function isWritingSnapshot(directory) {
   );
 }
 
-/** Seconds from the restart of a follower until it has all that the leader has. `whileDown` gets its position. */
+/**
+ * Returns the seconds from the restart of a follower until it has caught up with the leader. `whileDown` is called with
+ * the follower's position in the cluster.
+ */
 export async function timeRestart(cluster, patienceSeconds, { afterLeader = 1, whileDown } = {}) {
   const { endpoints, processes } = cluster;
   const leader = await cluster.leader();

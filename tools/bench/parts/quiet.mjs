@@ -20,7 +20,10 @@ const LOADS = [
   { shape: 'one put after another', kind: 'put', inFlight: 1 },
 ];
 
-/** New clusters of this checkout, another and etcd, side by side: CPU time and memory when idle, then CPU time and latency of single requests. */
+/**
+ * Measures new clusters of this checkout, of another checkout and of etcd, all running at the same time. It measures
+ * CPU time and memory while they are idle, and then the CPU time and latency of single requests.
+ */
 export async function measureQuiet({ directory, against, etcd, rounds, seconds }) {
   const folder = await mkdtemp(join(directory, 'quiet-'));
   const measured = new Rounds();

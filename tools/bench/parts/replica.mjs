@@ -14,8 +14,9 @@ const MEMBER = fileURLToPath(new URL('../replica/member.mjs', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
 /**
- * Puts per CPU second of three processes: the server, and a map on `@seaworthy/replica` of either kind. The server's load
- * program is not counted, but a replica's callers are, since they run in the leader's process.
+ * Measures the puts per CPU second of three processes, for the server and for a map on `@seaworthy/replica` with JSON
+ * or binary commands. The CPU time of the server's load program is not counted. That of a replica's callers is counted,
+ * because they run in the leader's process.
  */
 export async function measureReplica({ directory, rounds, seconds, heatSeconds }) {
   const systems = [

@@ -10,7 +10,10 @@ import { Rounds } from './rounds.mjs';
 const POLL_MS = 5;
 const SEAWORTHY = { name: 'seaworthy' };
 
-/** One node, from the start of its process until it says that it is ready: on an empty directory, and again. */
+/**
+ * Times one node from the start of its process until it reports that it is ready, first on an empty directory and then
+ * after a restart.
+ */
 export async function measureStart({ directory, etcd, rounds }) {
   const measured = new Rounds();
   // The first round fills the caches, and is dropped.

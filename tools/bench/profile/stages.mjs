@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** What V8 calls its own doings, which have no place in a file. */
+/** V8's names for its own activities, which belong to no source file. */
 const NATIVE = new Map([
   ['(garbage collector)', 'garbage collection'],
   ['(program)', 'system calls and native code'],
@@ -9,8 +9,8 @@ const NATIVE = new Map([
 const ANONYMOUS = '(anonymous)';
 
 /**
- * Time on the main thread by stage and by function, in seconds, between two moments (ms on the clock that `now` of
- * `timeline.mjs` reads, which is V8's).
+ * Returns the seconds spent on the main thread between `from` and `to`, by stage and by function. Both times are in ms
+ * on V8's clock, which `now` in `timeline.mjs` also reads.
  */
 export function readProfile(file, from, to) {
   const { nodes, samples, timeDeltas, startTime } = JSON.parse(readFileSync(file, 'utf8'));
@@ -20,7 +20,7 @@ export function readProfile(file, from, to) {
   let at = startTime;
   for (const [position, id] of samples.entries()) {
     at += timeDeltas[position];
-    // What a sample shows goes on until the next one.
+    // A sample accounts for the time until the next sample.
     const length = (timeDeltas[position + 1] ?? 0) / 1e6;
     if (at < from * 1000 || at > to * 1000 || length < 0) continue;
     const { stage, name } = frames.get(id);
@@ -30,7 +30,10 @@ export function readProfile(file, from, to) {
   return { stages, functions };
 }
 
-/** Where the code of each node of the call tree stands; what has no file counts as its caller's. */
+/**
+ * Finds the stage and function name of each node in the call tree. Code without a source file is attributed to its
+ * caller.
+ */
 function frameOfNodes(nodes) {
   const parents = new Map();
   for (const { id, children = [] } of nodes) for (const child of children) parents.set(child, id);
@@ -52,7 +55,7 @@ function frameOfNodes(nodes) {
   );
 }
 
-/** Modules of Node.js by what they are about; the others are counted together. */
+/** Groups the modules of Node.js by topic. All other modules are counted together. */
 const NODE_STAGES = new Map([
   ['buffer', 'node: buffers'],
   ['fs', 'node: files'],

@@ -19,7 +19,7 @@ const node = (id, functionName, url, children = []) => ({
 });
 const root = 'file:///somewhere/packages';
 
-it('adds samples up by stage, counts native code for its caller, and keeps to the span', async () => {
+it('readProfile sums the samples within the time span by stage, and attributes native code to its caller', async () => {
   const profile = {
     startTime: 1_000_000,
     nodes: [

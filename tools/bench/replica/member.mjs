@@ -1,4 +1,5 @@
-// One member of a replicated map. Its parent asks the leader for load, which a replica makes within its own process.
+// One member of a replicated map. The parent process asks the leader to run a load, which the leader generates within
+// its own process.
 import { startReplica } from '@seaworthy/replica';
 
 const KEYS = 10_000;

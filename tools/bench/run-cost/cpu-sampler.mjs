@@ -1,5 +1,5 @@
-// Samples the CPU time of this computer, and of the kinds of processes that a chaos run consists of. Needs Linux.
-// It runs before anything is built, so it imports none of the other benchmarks' helpers.
+// Samples the CPU time of this computer, and of each kind of process in a chaos run. Needs Linux. This module runs
+// before anything is built, so it imports no helpers of the other benchmarks.
 import { readdirSync, readFileSync } from 'node:fs';
 
 const INTERVAL_MS = 200;
@@ -10,10 +10,13 @@ const KINDS = {
   engine: /^\S*(dockerd|containerd|containerd-shim\S*|docker-proxy)\0/,
 };
 
-/** `other` has the build, the kernel, and all programs that are too short-lived to be sampled. */
+/** `other` covers the build, the kernel, and all programs that are too short-lived to be sampled. */
 export const COLUMNS = [...Object.keys(KINDS), 'other'];
 
-/** Returns the function that ends the sampling. Each sample has the CPU seconds so far, and `at` by the wall clock. */
+/**
+ * Starts sampling, and returns a function that stops it. Each sample holds the CPU seconds so far, and its wall-clock
+ * time as `at`.
+ */
 export function sampleCpu() {
   const samples = [];
   const sums = Object.fromEntries(Object.keys(KINDS).map((kind) => [kind, 0]));
@@ -23,7 +26,7 @@ export function sampleCpu() {
     for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
       const known = seen.get(pid) ?? { age: 0, seconds: 0 };
       seen.set(pid, known);
-      // A young process may still replace its program.
+      // Classify a new process several times, because it may still `exec` another program.
       if (known.age++ < 5)
         known.kind = Object.keys(KINDS).find((kind) => KINDS[kind].test(read(pid, 'cmdline'))) ?? known.kind;
       if (known.kind === undefined) continue;

@@ -2,8 +2,8 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Divides the time from `from` to `to` among the phases of a stored run and its kinds of faults. A fault's span reaches
- * to the start of the next one, and so includes the recovery.
+ * Divides the time from `from` to `to` among the phases and the kinds of faults of a stored run. A fault's span lasts
+ * until the next fault starts, and so includes the recovery.
  */
 export function spansOf(folder, from, to) {
   const file = join(folder, 'history.jsonl');
@@ -11,7 +11,7 @@ export function spansOf(folder, from, to) {
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line));
-  // The last event was written when the file was.
+  // The modification time of the file is the wall-clock time of its last event.
   const origin = statSync(file).mtimeMs - events.at(-1).time / 1e6;
   const starts = [{ name: 'build and image', from }];
   for (const { process, f, time, value } of events) {

@@ -9,19 +9,25 @@ import { keyAt, newKey, PASSWORD, PREFIX, times, TTL_MS, VALUE } from './data.mj
 const KEYS_PER_TRANSACTION = 1000;
 const POLL_MS = 200;
 const CHURN = { revisions: 100, keys: 10 };
-/** 10,000 users, roles or tokens are the server's limit, so root's and those of the rows count towards the size. */
+/**
+ * The server allows at most 10,000 users, roles or tokens. The names that root and the benchmark rows need are
+ * therefore counted as part of the requested size.
+ */
 const RESERVED_NAMES = 3;
 
 export async function addKeys(server) {
   const { native, sizes } = server;
   await putAll(server, sizes.keys);
-  // The first range also builds the sorted index, which no row should pay for.
+  // The first range query also builds the sorted index, whose cost should not be charged to any benchmark row.
   assert.equal(await native.count({ prefix: PREFIX }), sizes.keys);
   server.pastRevision = (await native.get(keyAt(0))).revision;
   await churn(server);
 }
 
-/** Makes the past differ from the present all over the key space, by as many writes at each size. */
+/**
+ * Adds and deletes keys throughout the key space, so that the past revision differs from the current state. The number
+ * of writes is the same for every size of store.
+ */
 async function churn(server) {
   const oddKey = () => keyAt(2 * randomInt(server.sizes.keys >> 1) + 1);
   for (let done = 0; done < CHURN.revisions; done++) {
@@ -39,7 +45,7 @@ export async function addLeases(server) {
   assert.equal((await native.leases()).length, sizes.leases);
 }
 
-/** Opens watches that no write touches, on one stream. `toRange` turns a key into what is watched. */
+/** Opens watches on one stream, on keys that no write touches. `toRange` turns a key into the range to watch. */
 export async function addWatches(server, toRange) {
   server.watchStream ??= server.etcd.stream('Watch');
   await inParallel(server.sizes.watches, 64, async () => {
@@ -59,7 +65,10 @@ export async function addUsers({ http, sizes }) {
   });
 }
 
-/** From here on the server's clients are root's, and those in `user` are an ordinary user's. */
+/**
+ * Enables access control. Afterwards, the clients in `server` are authenticated as root, and the clients in
+ * `server.user` as an ordinary user.
+ */
 export async function enableAccessControl(server) {
   const { access } = server.native;
   await access.setUser('root', { password: PASSWORD, roles: ['root'] });

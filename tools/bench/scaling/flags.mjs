@@ -1,6 +1,8 @@
 import { parseArgs } from 'node:util';
 
-/** The rows need full pages in the second half of the keys, and a few users of their own. */
+/**
+ * The minimum sizes. The benchmark rows need full pages in the second half of the keys, and a few users of their own.
+ */
 const MINIMUM = { keys: 1000, leases: 1, watches: 1, users: 5 };
 
 export function readFlags() {

@@ -10,8 +10,9 @@ import { startServer } from './server.mjs';
 export const MAX_HOLD_MS = 50;
 
 /**
- * Measures a job, `{ name, size, prepare, flags?, isAtomic? }`, once for each factor of its usual size, on a new server.
- * `prepare(server, size)` returns the function to measure. An atomic job is one command, so its hold has no limit.
+ * Measures a job, `{ name, size, prepare, flags?, isAtomic? }`, on a new server for each multiple of its usual size in
+ * `factors`. `prepare(server, size)` returns the function to measure. An atomic job is a single command, so there is no
+ * limit on how long it may block the event loop.
  */
 export async function measureJob(job, factors, directory) {
   const sizes = factors.map((factor) => Math.ceil(job.size * factor));
@@ -26,7 +27,7 @@ export async function measureJob(job, factors, directory) {
   const ratio = seconds[1] / sizes[1] / (seconds[0] / sizes[0]);
   const holds = !job.isAtomic && Math.max(...holdsMs) > MAX_HOLD_MS;
   const row = { ...job, per: sizes.join(' and ') };
-  // One size only shows that the job runs.
+  // A run with only one size merely shows that the job works, so it is not judged.
   return { row, seconds, holdsMs, ratio, grows: ratio > MAX_RATIO, holds: holds && runs.size > 1 };
 }
 

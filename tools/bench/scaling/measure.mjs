@@ -6,7 +6,10 @@ import { exactCpuSeconds } from '../usage.mjs';
 
 export const MAX_RATIO = 2;
 const ROUNDS = 3;
-/** A row that seems to grow gets more rounds, to outlast a snapshot or a garbage collection. */
+/**
+ * If the cost of a row seems to grow, the row gets up to this many rounds, to outlast a snapshot or a garbage
+ * collection.
+ */
 const MAX_ROUNDS = 30;
 const ROUND_MS = 70;
 /** No further round begins after this time. */
@@ -14,8 +17,8 @@ const ROW_MS = 2500;
 export const TIMEOUT_MS = 180_000;
 
 /**
- * Measures a row, `{ name, run, per? }`, on the small and the large server. If its job itself grows, `per` names the
- * size with which it does, and the ratio is that of the cost per item.
+ * Measures a benchmark row, `{ name, run, per? }`, on the small and the large server. If the row's work naturally grows
+ * with one of the sizes, `per` names that size, and the ratio compares the cost per item.
  */
 export async function measure(row, servers) {
   try {
@@ -25,7 +28,7 @@ export async function measure(row, servers) {
   }
 }
 
-/** Background work only ever adds CPU time, so the cheapest round is nearest to the truth. */
+/** Background work can only add CPU time, so the cheapest round is the most accurate. */
 async function bestOfRounds(row, servers) {
   // A pass over all keys takes seconds, and warms itself up.
   const count = row.per === 'keys' ? 1 : await warmUp(row, servers);
@@ -42,12 +45,18 @@ async function bestOfRounds(row, servers) {
   }
 }
 
-/** In a run of its own, as the probe takes more CPU time than most operations. */
+/**
+ * Measures how long a row blocks the event loop. This needs a separate run, because the probe uses more CPU time than
+ * most operations.
+ */
 function holdsOf(row, servers) {
   return Promise.all(servers.map((server) => server.probe.longestHoldMs(() => row.run(server))));
 }
 
-/** Returns how many operations fit into a round. Both servers run as many, so that they are equally warm. */
+/**
+ * Returns how many operations fit into a round. Both servers run the same number of operations, so that they are
+ * equally warm.
+ */
 async function warmUp(row, servers) {
   for (const server of servers) await row.run(server);
   let count = 0;

@@ -1,21 +1,28 @@
-// Preloaded into a server. It takes one request on each connection to the socket that this module's URL names.
+// This module is preloaded into a server. It listens on the socket that its own URL names, and accepts one request per
+// connection.
 import { openSync, readSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { isMainThread } from 'node:worker_threads';
 
-/** A hold may seem longer by this much. Sampling more often would add too much CPU time. */
+/**
+ * The sampling interval. The time for which the event loop is blocked may be overestimated by this much. Sampling more
+ * often would add too much CPU time.
+ */
 const SAMPLE_MS = 5;
-/** Background work never lets the event loop wait, so it is over once the loop has waited this long. */
+/** The event loop is never idle during background work, so that work is over once the loop has been idle this long. */
 const IDLE_MS = 10;
 const schedstat = openSync('/proc/thread-self/schedstat');
 const buffer = Buffer.alloc(64);
 
-/** CPU time of the main thread, which other processes do not add to. It is exact to a tick of the kernel. */
+/** The CPU time of the main thread, which is not affected by other processes. It is accurate to one kernel tick. */
 function cpuMs() {
   return parseInt(buffer.toString('latin1', 0, readSync(schedstat, buffer, 0, buffer.length, 0))) / 1e6;
 }
 
-/** Measures until the client has ended its side and the server is idle, and answers with the longest hold. */
+/**
+ * Measures until the client has closed its side of the socket and the server is idle. It answers with the longest time
+ * for which the event loop was blocked.
+ */
 function measureHolds(socket) {
   let [last, longest, endsAtIdle] = [cpuMs(), 0, Infinity];
   const timer = setInterval(() => {

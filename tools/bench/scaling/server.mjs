@@ -9,7 +9,7 @@ const TIMEOUT_MS = 120_000;
 
 /** A single node with a client for each API. The stages add what their rows need, such as `lease`. */
 export async function startServer(directory, sizes, moreFlags = []) {
-  // A sync costs the same at each size, and would hide what does not.
+  // Disable syncs. They cost the same at every size, and would hide the costs that grow.
   const flags = ['--sync', 'none', ...moreFlags];
   const probe = new ProbeClient();
   const cluster = await startServers(directory, { nodes: 1, lines: true, flags, nodeFlags: probe.nodeFlags });

@@ -14,7 +14,10 @@ import { variant } from './rows/row.mjs';
 import { WATCHES } from './rows/watches.mjs';
 import { PUTS, WRITES } from './rows/writes.mjs';
 
-/** Each stage adds to what the servers hold, so the first in which an operation grows points to the cause. */
+/**
+ * Each stage adds another kind of data to the servers. The first stage in which the cost of an operation grows
+ * therefore points to the cause.
+ */
 const STAGES = [
   { setUp: addKeys, rows: [...READS, ...PAGES, ...WRITES] },
   { setUp: addLeases, rows: [...variant(PUTS, 'beside leases'), ...LEASES] },
@@ -36,13 +39,16 @@ const STAGES = [
   },
 ];
 
-/** Large commands and background tasks, which use up what they work on. */
+/** Large commands and background tasks. They consume the data that they work on. */
 const JOBS = [...HISTORY, ...EXPIRY, ...WHOLE_STATE, ...MANY_WATCHES].map((job) => ({
   ...job,
   name: `job: ${job.name}`,
 }));
 
-/** The jobs and rows whose names contain one of the texts, the rows in the stages that lead up to the last of them. */
+/**
+ * Selects the jobs and rows whose names contain one of the texts. The rows are grouped by stage, and all stages up to
+ * the last selected row are included.
+ */
 export function select(texts = ['']) {
   const isSelected = ({ name }) => texts.some((text) => name.includes(text));
   const stages = STAGES.map(({ setUp, rows }) => ({ setUp, rows: rows.filter(isSelected) }));

@@ -1,6 +1,7 @@
 // @ts-check
-// Imitates a cloud volume for each node: a cgroup of its own limits the write requests that the node sends to the disk.
-// The kernel counts a flush of the disk's cache as a write. With cgroup v1, it leaves out what its own threads write back.
+// Imitates a cloud volume for each node. Each node has its own cgroup, which limits the write requests that the node
+// sends to the disk. The kernel counts a flush of the disk's cache as a write. With cgroup v1, it does not count the
+// write-back that kernel threads perform.
 import { existsSync, mkdtempSync, readFileSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -111,7 +112,10 @@ export class CloudDisk {
     return Number(pattern.exec(readFileSync(join(this.#path, file), 'utf8'))?.[1] ?? 0);
   }
 
-  /** Blocks until the cgroup is gone: a process that was just killed keeps it busy, and an exit handler cannot await. */
+  /**
+   * Removes the cgroup, and retries while a process that was just killed keeps it busy. The call blocks, because an
+   * exit handler cannot await.
+   */
   remove() {
     process.off('exit', this.#remove);
     for (const end = Date.now() + REMOVAL_MS; ;) {

@@ -38,7 +38,7 @@ it.each([
     limit: ['io.max', '8:0 wiops=300'],
     count: ['io.stat', '258:0 rios=0 wios=1\n8:0 rbytes=9 wbytes=9 rios=2 wios=42 dbytes=0 dios=0\n'],
   },
-] as const)('limits and counts the writes of a process with cgroup v$version', ({ mounts, limit, count }) => {
+] as const)('a cloud disk limits and counts the writes of a process with cgroup v$version', ({ mounts, limit, count }) => {
   const hierarchy = findHierarchy(mounts());
   const disk = new CloudDisk(hierarchy, '8:0', 300);
   const groups = (): string[] => readdirSync(hierarchy.root).filter((name) => name.startsWith('seaworthy-'));
@@ -50,25 +50,25 @@ it.each([
   expect(readFileSync(file('cgroup.procs'), 'utf8')).toBe('1234');
   expect(disk.writes).toBe(42);
 
-  // The files of a real cgroup do not keep it from being removed.
+  // A real cgroup can be removed together with its files, but this ordinary folder must be emptied first.
   for (const name of readdirSync(file(''))) rmSync(file(name));
   disk.remove();
   expect(groups()).toEqual([]);
 });
 
-it('says what is missing where no controller limits disks', () => {
+it('findHierarchy says what is missing if no controller can limit disks', () => {
   expect(() => findHierarchy(unified('cpu memory', 'cpu'))).toThrow(/blkio of cgroup v1, or io of cgroup v2/);
 });
 
-it('says how to turn the controller on', () => {
+it('findHierarchy says how to enable the io controller if it is disabled', () => {
   expect(() => findHierarchy(unified('cpu io', 'cpu'))).toThrow(/echo \+io > .*cgroup.subtree_control/);
 });
 
-it('says that it takes root where no cgroup can be made', () => {
+it('a cloud disk says that it needs root if it cannot create a cgroup', () => {
   const hierarchy = findHierarchy(`cgroup ${join(root, 'missing')} cgroup rw,blkio 0 0`);
   expect(() => new CloudDisk(hierarchy, '8:0', 300)).toThrow(/takes root/);
 });
 
-it('refuses a directory that is on no disk', () => {
+it('diskOf refuses a directory that is not on a block device', () => {
   expect(() => diskOf('/dev')).toThrow(NoDiskLimitError);
 });

@@ -1,12 +1,14 @@
 // @ts-check
-// Imitates distance with a proxy, which needs neither privileges nor netem. It loses nothing and limits no bandwidth.
+// Imitates a long-distance link with a proxy, which needs neither privileges nor netem. It only adds delay: no data are
+// lost, and the bandwidth is not limited.
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 
 /** @typedef {import('node:net').Socket} Socket */
 
 /**
- * Listens on the loopback, and passes each connection on to `port`, half a round trip late in each direction.
+ * Listens on the loopback interface, and forwards each connection to `port`, with a delay of half a round trip in each
+ * direction.
  *
  * @param {number} port
  * @param {() => number} roundTripMs
@@ -15,7 +17,8 @@ import { connect, createServer } from 'node:net';
 export async function distantLink(port, roundTripMs) {
   const server = createServer({ noDelay: true }, (near) => {
     const far = connect({ host: '127.0.0.1', port, noDelay: true });
-    // The kernel has accepted the connection at once, so the first bytes wait for the handshake's round trip.
+    // The local kernel accepts the connection at once, so the first bytes are delayed by an extra round trip to imitate
+    // the TCP handshake.
     passLate(near, far, roundTripMs, performance.now() + roundTripMs());
     passLate(far, near, roundTripMs, 0);
   });

@@ -1,6 +1,7 @@
 // @ts-check
-// Times a failover in the same way for both stores, through etcd's API. A client's own timeouts and pauses would hide the
-// cluster's time, so a new put starts every few milliseconds, whether or not the earlier ones have been answered.
+// Times a failover in the same way for Seaworthy and etcd, through etcd's API. A client's own timeouts and backoff
+// would obscure the time that the cluster needs. So a new put starts every few milliseconds, whether or not the earlier
+// puts have been answered.
 import { setTimeout as pause } from 'node:timers/promises';
 
 import { until, withDeadline } from '@seaworthy/test-support';
@@ -10,12 +11,13 @@ import { stop } from '@seaworthy/test-support/servers';
 import { GrpcConnection } from '../etcd/grpc-connection.mjs';
 
 const PUT_EVERY_MS = 10;
-/** Longer than the longest election timeout, so that the node that came back is an ordinary follower again. */
+/** Longer than the longest election timeout, so that the restarted node is an ordinary follower again. */
 const SETTLE_MS = 1200;
 const REQUEST = putRequest(Buffer.from('failover'), Buffer.alloc(256));
 
 /**
- * Kills the leader, and returns the milliseconds until another node has acknowledged a put. Then it restarts the node.
+ * Kills the leader, and returns the milliseconds until another node has acknowledged a put. Afterwards, it restarts the
+ * killed node.
  *
  * @param {import('./sites.mjs').Cluster} cluster
  */
@@ -31,8 +33,8 @@ export async function timeFailover(cluster) {
 }
 
 /**
- * @param {string[]} endpoints get the puts in turn.
- * @param {() => Promise<void>} [event] happens once they are connected, and counts towards the time.
+ * @param {string[]} endpoints the nodes to which the puts are sent in turn.
+ * @param {() => Promise<void>} [event] runs once the connections are open, and is included in the measured time.
  */
 async function timeFirstPut(endpoints, event) {
   /** @type {GrpcConnection[]} */

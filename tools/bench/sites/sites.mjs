@@ -1,6 +1,7 @@
 // @ts-check
-// A site is a place where people run a cluster. It wraps the function that starts a cluster, of either store. Its limits
-// begin with `afterHeat`: under them, a server would need minutes of requests until V8 has optimized its code.
+// A site imitates the conditions under which people run a cluster. It wraps the function that starts a Seaworthy or
+// etcd cluster. The site's limits apply only after the warm-up, when `afterHeat` is called. With the limits in force, a
+// server would need minutes of requests until V8 had optimized its code.
 import { readFileSync } from 'node:fs';
 
 import { sum } from '@seaworthy/test-support';

@@ -22,7 +22,7 @@ export function watchedSystems(etcd) {
   ];
 }
 
-/** By the native protocol: puts through the client library. */
+/** Opens a client for the native protocol. Its puts go through the client library. */
 async function openSeaworthy({ endpoints, leader }) {
   const kv = await connect({ endpoints, timeoutMs: 30_000 });
   const endpoint = endpoints[await leader()];
@@ -44,13 +44,13 @@ async function openSeaworthy({ endpoints, leader }) {
   };
 }
 
-/** By etcd's API. */
+/** Opens a client for etcd's API. */
 async function openEtcd({ target }) {
   const connection = await GrpcConnection.open(target.host, target.port);
   let refused = 0;
   return {
     refused: () => refused,
-    // Who is refused for want of room asks again.
+    // A put is retried if an overloaded server refuses it.
     put: (key, value) =>
       new Promise((resolve) => {
         const ask = () =>
@@ -69,7 +69,7 @@ async function openEtcd({ target }) {
             const [pair] = fieldsIn(event, 2);
             onEvent(String(fieldsIn(pair, 1)[0]), Buffer.from(fieldsIn(pair, 5)[0]));
           }
-          // The first message says that it has begun.
+          // The first message confirms that the watch has begun.
           resolve();
         });
         send(watchRequest(Buffer.from(PREFIX)));

@@ -4,7 +4,7 @@ import { until, withDeadline } from '@seaworthy/test-support';
 
 export const PREFIX = 'watched/';
 export const VALUE = Buffer.alloc(256, 'v');
-/** Changes that a thousand watchers receive before any is measured. */
+/** The number of changes that the thousand watchers receive as a warm-up before the measurement. */
 export const WARM_UP = 300;
 
 /** Counts events. `until` resolves when the wanted number has come. */
@@ -27,7 +27,7 @@ export function counter() {
   return self;
 }
 
-/** Throws unless a watcher hears of each change, once and in order. */
+/** Throws unless a watcher receives each change exactly once and in order. */
 export async function checkEvents(client) {
   const heard = [];
   await client.listen((key, value) => heard.push([key, value]));
@@ -41,7 +41,9 @@ export async function checkEvents(client) {
   if (wrong >= 0) throw new Error(`event ${wrong} of ${heard.length} is ${heard[wrong]}, not ${put[wrong]}`);
 }
 
-/** Opens a thousand watchers. `timeChanges` returns the milliseconds from each put until all have received it. */
+/**
+ * Opens a thousand watchers. `timeChanges` returns the milliseconds from each put until all watchers have received it.
+ */
 export async function watchByThousand(client) {
   const received = counter();
   const watchers = await client.watch(1_000, received.onEvents);

@@ -17,10 +17,10 @@ import { EventCounter } from './event-counter.mjs';
 const WATCH = '/etcdserverpb.Watch/Watch';
 const HEADER_BYTES = 9;
 const READ_BYTES = 1 << 18;
-/** After this many bytes the server is told that they were taken. */
+/** A window update is sent to the server after this many bytes have been received. */
 const CREDIT_BYTES = 1 << 24;
 
-/** Watches of etcd's API on one connection, which only counts what it hears. */
+/** Opens watches of etcd's API on one connection, and only counts the events that arrive. */
 export class EtcdWatchers {
   #socket;
   #onEvents;
@@ -28,11 +28,14 @@ export class EtcdWatchers {
   #header = Buffer.alloc(HEADER_BYTES);
   #headerBytes = 0;
   #payloadBytes = 0;
-  /** Of frames that are not data; they are short. */
+  /** The payload of a frame other than a data frame. Such frames are short. */
   #payload = [];
   #uncredited = 0;
 
-  /** `perStream` watches share a stream, as those of one client do. `onEvents` hears how many events came. */
+  /**
+   * `perStream` watches share a stream, as the watches of one client do. `onEvents` is called with the number of events
+   * that have arrived.
+   */
   static async open({ host, port }, { prefix, count, perStream, onEvents }) {
     const watchers = new EtcdWatchers();
     watchers.#onEvents = onEvents;
@@ -54,7 +57,7 @@ export class EtcdWatchers {
       watchers.#socket.write(frame(FRAME.headers, FLAG.endHeaders, id, path));
       for (let watch = 0; watch < watches; watch++) watchers.#socket.write(frame(FRAME.data, 0, id, framed));
     }
-    // Each is told that it has begun.
+    // The server confirms each watch with one message.
     const begun = () => sum([...watchers.#streams.values()].map(({ counter }) => counter.messages));
     await until(`${count} watches to begin`, begun, { accept: (found) => found >= count });
     return watchers;

@@ -3,23 +3,23 @@ const BYTES = 2;
 const EVENTS_FIELD = 11;
 
 /**
- * Counts the events in one stream of `etcdserverpb.Watch`, and looks at nothing else: it steps over keys and values, keeps no bytes and
- * makes no objects. So what is measured is the server, not the client.
+ * Counts the events in one stream of `etcdserverpb.Watch`, and ignores everything else. It skips keys and values, keeps
+ * no bytes and allocates no objects, so that the benchmark measures the server and not the client.
  */
 export class EventCounter {
   events = 0;
   messages = 0;
   #prefixBytes = 0;
   #length = 0;
-  /** What is left of the message. */
+  /** The number of bytes that remain of the current message. */
   #left = 0;
-  /** What of it is not worth a look. */
+  /** The number of upcoming bytes that can be skipped. */
   #skip = 0;
   #wanted = 'tag';
   #value = 0;
   #factor = 1;
 
-  /** Takes the next bytes of the stream, which may end anywhere. */
+  /** Processes the next bytes of the stream, which may be split at any position. */
   add(bytes, start, end) {
     for (let at = start; at < end;) {
       if (this.#skip > 0) {

@@ -5,8 +5,8 @@ import { EventCounter } from './event-counter.mjs';
 const field = (number, bytes) =>
   Buffer.concat([Buffer.of(number * 8 + 2, (bytes.length % 128) + 128, bytes.length >> 7), bytes]);
 
-it('counts events wherever the stream is cut', () => {
-  // A header, the number of a watch, and two events that hold what looks like others.
+it('the event counter gives the same count wherever the stream is split', () => {
+  // A header, a watch id, and two events whose contents look like further events.
   const event = field(11, Buffer.alloc(200, 11 * 8 + 2));
   const message = Buffer.concat([field(1, Buffer.alloc(20)), Buffer.of(2 * 8, 5), event, event]);
   const prefix = Buffer.alloc(5);

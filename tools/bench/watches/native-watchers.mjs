@@ -12,13 +12,13 @@ import {
 } from '@seaworthy/client/wire';
 import { WebSocket } from 'ws';
 
-/** Where an answer has its revision (see `Answer` of the wire). */
+/** The offset of the revision in an answer (see `Answer` in the wire protocol). */
 const REVISION_AT = 8;
 const REFUSED = 1;
 
 /**
- * Watches of the native protocol on one connection, which only count what they hear: up to which revision. In the measurement, each is
- * one change that all of them watch.
+ * Opens watches of the native protocol on one connection, and only tracks the revision that each watch has reached.
+ * That is enough to count events, because in this benchmark each revision is one change that all watches receive.
  */
 export class NativeWatchers {
   #socket;

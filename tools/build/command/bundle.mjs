@@ -1,5 +1,5 @@
-// Bundles the command of a package, which then starts without finding and reading hundreds of modules.
-// `node ../../tools/build/command/bundle.mjs`, in a compiled package, writes its dist/command.
+// Bundles the command of a package, so that it starts without resolving and reading hundreds of modules. Run `node
+// ../../tools/build/command/bundle.mjs` in a compiled package to write its dist/command.
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
 import { dirname, join, relative, sep } from 'node:path';
@@ -9,8 +9,8 @@ import { crc32 } from 'node:zlib';
 import { build } from 'esbuild';
 
 /**
- * One ES module that Node.js runs with nothing beside it, made of the sources of the package at `root`. The image takes
- * its program.cjs from between the two marks; see docker/image/assemble.mjs.
+ * Builds a self-contained ES module for Node.js from the sources of the package at `root`. The Docker image extracts
+ * its program.cjs from between the two markers in this module; see docker/image/assemble.mjs.
  */
 export async function bundleStandalone(root, outfile) {
   const { program, files } = await bundleProgram(root, root, {
@@ -34,8 +34,8 @@ ${licencesOf(files).replaceAll('*/', '* /')}
 }
 
 /**
- * A directory whose launch.cjs runs the command of the package at `root`. It is made of the compiled modules, and gives
- * way to them once tsc has changed them.
+ * Writes a directory whose launch.cjs runs the command of the package at `root`. The bundle is made from the compiled
+ * modules. If tsc changes those modules later, the launcher runs them instead of the bundle.
  */
 export async function bundleLaunched(root, directory) {
   const { program, files } = await bundleProgram(root, directory, { entryPoints: ['dist/cli.js'] });
@@ -62,7 +62,7 @@ async function bundle(root, options) {
   const { version, dependencies = {} } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const define = { SEAWORTHY_VERSION: JSON.stringify(version) };
   if ('bcryptjs' in dependencies) {
-    // A thread runs this text, which has its licence in it; see service/auth/bcrypt.ts of the server.
+    // A worker thread runs this source text, which includes its licence; see service/auth/bcrypt.ts in the server.
     const library = createRequire(join(root, 'package.json')).resolve('bcryptjs');
     define.SEAWORTHY_BCRYPT_SOURCE = JSON.stringify(readFileSync(library, 'utf8'));
   }
@@ -76,7 +76,7 @@ async function bundle(root, options) {
     target: 'node20',
     define,
     legalComments: 'inline',
-    // `ws` uses these where they are installed, and does without otherwise.
+    // `ws` uses these optional packages if they are installed, and works without them otherwise.
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'warning',
     ...options,
@@ -85,7 +85,10 @@ async function bundle(root, options) {
   return { code: outputFiles[0].text, files: Object.keys(metafile.inputs).map((file) => join(root, file)) };
 }
 
-/** zod's `z` refers to all translations of its messages, an eighth of the server's bundle. It imports English by itself. */
+/**
+ * Leaves out zod's translations. zod's `z` refers to all translations of its messages, which would make up an eighth of
+ * the server's bundle. English is still included, because zod imports it separately.
+ */
 const withoutLocales = {
   name: 'without-locales',
   setup(plugin) {
@@ -93,7 +96,7 @@ const withoutLocales = {
   },
 };
 
-/** Replaces what only a module can contain by the arguments that launch.cjs passes. */
+/** Replaces syntax that is valid only in an ES module with uses of the arguments that launch.cjs passes. */
 function asScript(root, directory) {
   return {
     name: 'as-script',
@@ -112,7 +115,7 @@ function asScript(root, directory) {
       }));
       plugin.onLoad({ filter: /\.[jt]s$/ }, ({ path }) => {
         if (!path.startsWith(join(root, sep))) return undefined;
-        // A module keeps its own URL, by which it finds the programs of its threads.
+        // Each module keeps its own URL, because it uses the URL to find the programs of its worker threads.
         const contents = readFileSync(path, 'utf8')
           .replaceAll('import.meta.url', `__urlOf(${JSON.stringify(portablePath(directory, path))})`)
           .replaceAll('import.meta.resolve', 'require.resolve')
@@ -123,7 +126,7 @@ function asScript(root, directory) {
   };
 }
 
-/** Whether the importer of one of Node's modules does nothing with it but read its properties. */
+/** Whether a built-in module can be loaded lazily, because its importer only reads its properties. */
 function mayLoadOnUse({ path, kind, importer }) {
   if (kind === 'require-call')
     return (
@@ -135,13 +138,16 @@ function mayLoadOnUse({ path, kind, importer }) {
   return !importsWhole.test(readFileSync(importer, 'utf8'));
 }
 
-/** One character beyond Latin-1 makes V8 keep the whole source in two bytes a character. esbuild escapes those in code. */
+/**
+ * Escapes non-ASCII characters in comments, as esbuild already does in code. A single character beyond Latin-1 would
+ * make V8 store the whole source with two bytes per character.
+ */
 function escapeComments(code) {
   const escape = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
   return code.replaceAll(/^\s*(?:\/?\*|\/\/).*$/gm, (line) => line.replaceAll(/[\u0080-\uffff]/g, escape));
 }
 
-/** The checksum of tsc's record of each package of the workspace that compiled files were taken from. */
+/** The checksum of tsc's build record for each workspace package that contributed compiled files to the bundle. */
 function buildRecordsOf(files, directory) {
   const outputs = files.flatMap((file) => /^.*[\\/]packages[\\/][^\\/]+[\\/]dist(?=[\\/])/.exec(file) ?? []);
   const records = [...new Set(outputs)].map((output) => join(output, '.tsbuildinfo'));
@@ -150,12 +156,12 @@ function buildRecordsOf(files, directory) {
   );
 }
 
-/** A bundle that was made on Windows also runs in a Linux container. */
+/** Uses forward slashes, so that a bundle that was made on Windows also runs in a Linux container. */
 function portablePath(from, to) {
   return relative(from, to).replaceAll(sep, '/');
 }
 
-/** The licences of all packages that files were taken from. */
+/** The licences of all packages that contributed files to the bundle. */
 function licencesOf(files) {
   const roots = new Set(
     files.flatMap((file) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file) ?? []),

@@ -1,5 +1,6 @@
-// Gives an entry point a CommonJS form, for loaders that cannot `require` an ES module, such as Jest's.
-// `node ../../tools/build/command/commonjs.mjs dist/index.js`, in a compiled package, writes dist/index.cjs and its types.
+// Builds a CommonJS version of an entry point, for loaders that cannot `require` an ES module, such as Jest's. Run
+// `node ../../tools/build/command/commonjs.mjs dist/index.js` in a compiled package to write dist/index.cjs and its
+// types.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 
@@ -13,12 +14,13 @@ const __url = require('node:url').pathToFileURL(__filename).href;
 // Jest's fake timers hold back the global function, but not promises.
 const queueMicrotask = (run) => void Promise.resolve().then(run);`;
 
-// A copy of the declarations would make two types of every class that has private members.
+// The declarations are re-exported, because with a copy, every class that has private members would become two
+// incompatible types.
 const TYPES = `// @ts-ignore TypeScript objects to requiring an ES module, but only its types are taken here.
 export * from './${basename(entry)}';
 `;
 
-/** Bundles only those of our own entry points that have no CommonJS form. */
+/** Keeps all packages external, except for our own entry points that have no CommonJS version. */
 const externalPackages = {
   name: 'external-packages',
   setup(plugin) {

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Runs the bundled command in program.cjs beside this file, with V8's compile cache; bundle.mjs copies it there.
-// It is CommonJS because Node's loader of ES modules takes a tenth of a short command's time to start. It keeps the
-// cache itself because Node 20 has no `module.enableCompileCache`.
+// Runs the bundled command in program.cjs, with V8's compile cache. bundle.mjs copies this launcher into the folder of
+// program.cjs. The launcher is CommonJS, because starting Node's ES module loader would take a tenth of a short
+// command's run time. It manages the cache itself, because Node 20 has no `module.enableCompileCache`.
 'use strict';
 const { isAscii } = require('node:buffer');
 const fs = require('node:fs');
@@ -32,7 +32,7 @@ function isStale() {
 
 function runModules() {
   const entry = join(__dirname, '..', 'cli.js');
-  // The image has only the bundle.
+  // The Docker image has only the bundle, and not the modules.
   if (fs.existsSync(entry)) void import(pathToFileURL(entry).href);
   else runBundle();
 }
@@ -50,7 +50,10 @@ function runBundle() {
     .then(() => process.off('beforeExit', onUnsettled));
 }
 
-/** A function of its own, so that no closure keeps the bytes of the source and of the cache for a server's whole life. */
+/**
+ * This is a separate function, so that no closure keeps the source and the cache in memory for the lifetime of a
+ * server.
+ */
 function compile() {
   const source = fs.readFileSync(PROGRAM);
   const cacheFile = attempt(() => cacheFileOf(source));
@@ -64,8 +67,9 @@ function compile() {
 }
 
 /**
- * Stands for one of Node's modules, and loads it when an export is first read: each takes up to milliseconds, and most
- * commands use few. The proxy is the prototype, which esbuild passes on to its wrapper of the module.
+ * Returns a stand-in for a built-in module, which loads the module when an export is first read. Loading a module can
+ * take milliseconds, and most commands use only a few modules. The proxy is installed as the prototype, because esbuild
+ * passes the prototype on to its wrapper of the module.
  */
 function loadOnUse(name) {
   const get = (_, key, receiver) => {
@@ -77,7 +81,7 @@ function loadOnUse(name) {
   return Object.create(new Proxy({}, { get }));
 }
 
-/** The cache is optional: no failure of it may fail a command. */
+/** Ignores errors. The cache is optional, so a problem with it must never make a command fail. */
 function attempt(action) {
   try {
     return action();
@@ -86,19 +90,22 @@ function attempt(action) {
   }
 }
 
-/** A cache holds only the functions that ran, so each subcommand has its own. V8 compares no more of a source than its length. */
+/**
+ * Each subcommand has its own cache file, because a cache holds only the functions that ran. The file name includes a
+ * checksum of the source, because V8 itself checks only the length of the source.
+ */
 function cacheFileOf(source) {
   const directory = process.env.NODE_DISABLE_COMPILE_CACHE ? undefined : cacheDirectory();
   if (directory === undefined) return undefined;
   const subcommand = /^[a-z]+$/.exec(process.argv[2] ?? '')?.[0];
-  // A preloaded module changes none of V8's flags.
+  // Options that preload a module are ignored, because they change none of V8's flags.
   const options = process.env.NODE_OPTIONS?.replace(PRELOAD, '').trim() || undefined;
   const variant = [process.version, process.arch, process.execArgv, options, subcommand];
   return join(directory, `${crc32(source).toString(16)}-${crc32(JSON.stringify(variant)).toString(16)}.v8`);
 }
 
 function cacheDirectory() {
-  // The image brings its cache along, for its user has no home.
+  // The Docker image ships with a cache, because its user has no home directory.
   const shipped = join(__dirname, 'compile-cache');
   if (fs.existsSync(shipped)) return shipped;
   const { XDG_CACHE_HOME, LOCALAPPDATA, HOME } = process.env;
@@ -106,7 +113,10 @@ function cacheDirectory() {
   return caches && isAbsolute(caches) ? join(caches, 'seaworthy') : undefined;
 }
 
-/** A cache is code that V8 runs unverified: it is used only if it is intact and no other user could have written it. */
+/**
+ * V8 runs the code in a cache without verifying it. A cache is therefore used only if it is intact and no other user
+ * could have written it.
+ */
 function readCache(file) {
   const descriptor = fs.openSync(
     file,
@@ -132,8 +142,8 @@ function isPrivate(stats) {
 }
 
 /**
- * Saves the cache after a command has succeeded, or when it emits `seaworthy:loaded`. A program that changes V8's flags
- * emits that first, for V8 rejects a cache that was made under other flags.
+ * Saves the cache after a command has succeeded, or when the command emits `seaworthy:loaded`. A program emits that
+ * event before it changes V8's flags, because V8 rejects a cache that was made with different flags.
  */
 function saveLater(file, script) {
   const save = (exitCode = 0) => {
@@ -145,7 +155,7 @@ function saveLater(file, script) {
 
 function writeCache(file, script) {
   const directory = dirname(file);
-  // Under sudo, HOME may be that of another user, who could not remove what root leaves there.
+  // Under sudo, HOME may belong to another user, who would be unable to remove the files that root created in it.
   const existing = [directory, dirname(directory), dirname(dirname(directory))].find(fs.existsSync);
   if (process.geteuid !== undefined && fs.statSync(existing).uid !== process.geteuid()) return;
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });

@@ -11,7 +11,7 @@ import { parseAllDocuments } from 'yaml';
 const path = (name) => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
 const hasHelm = spawnSync('helm', ['version']).status === 0;
 
-/** Resolves to all objects; rejects with what Helm says. */
+/** Resolves to all rendered objects, or rejects with Helm's error message. */
 function renderAll(values) {
   return new Promise((resolve, reject) => {
     const args = ['template', 'shop', path('docker/chart'), '--namespace', 'space', '--values', '-'];
@@ -22,7 +22,7 @@ function renderAll(values) {
   });
 }
 
-/** Resolves to the objects by kind, the last of each. */
+/** Resolves to the last rendered object of each kind, keyed by kind. */
 async function render(values) {
   return Object.fromEntries((await renderAll(values)).map((object) => [object.kind, object]));
 }
@@ -61,7 +61,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(set.spec.template.spec.containers[0].imagePullPolicy).toBe(policy);
   });
 
-  it('renders valid objects with everything on', async () => {
+  it('renders valid objects with all features enabled', async () => {
     const objects = await render(EVERYTHING);
     const kinds = { StatefulSet, CronJob, NetworkPolicy, ConfigMap, PersistentVolumeClaim, Secret };
     for (const [kind, Model] of Object.entries(kinds)) new Model(objects[kind]).validate();
@@ -90,7 +90,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
   });
 
   it.each([true, false])(
-    'replaces no pod for other replicas, with followReplicas %s',
+    'does not replace any pod when the number of replicas changes, with followReplicas %s',
     async (followReplicas) => {
       const [three, five] = await Promise.all([3, 5].map((replicas) => render({ replicas, followReplicas })));
       expect(five.StatefulSet.spec).toEqual({ ...three.StatefulSet.spec, replicas: 5 });
@@ -115,7 +115,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(byKind.PersistentVolumeClaim.metadata.labels['app.kubernetes.io/component']).toBe('backup');
   });
 
-  it('passes the usual values on, and changes no immutable field for them', async () => {
+  it('applies the common Helm values, without changing any immutable field', async () => {
     const term = { topologyKey: 'rack', labelSelector: { matchLabels: { app: 'other' } } };
     const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference: {} }] };
     const [before, all] = await Promise.all([
@@ -155,7 +155,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(variablesOf(job.spec.jobTemplate).SEAWORTHY_ENDPOINTS).toMatch(/\.svc:2379$/);
   });
 
-  it('has defaults for what `--reuse-values` of an earlier chart leaves out', async () => {
+  it('has defaults for the values that are missing after `--reuse-values` from an earlier chart', async () => {
     const absent = {
       fullnameOverride: null,
       commonLabels: null,
@@ -172,7 +172,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(fixed(reused)).toEqual(fixed(usual));
   });
 
-  it('keeps the text of a user as it is', async () => {
+  it('keeps user-supplied text unchanged', async () => {
     const text = 'a "b": {{ .Values }} $(POD_NAME) `c` \\ # d\n- e: \'';
     const { StatefulSet: set } = await render({
       restore: { volume: { nfs: { server: 'files', path: text } }, file: text },

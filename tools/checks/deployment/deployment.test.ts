@@ -7,7 +7,7 @@ import { parse } from 'yaml';
 
 const path = (name: string): string => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
 
-it('the unit for systemd is one', (context) => {
+it('the systemd unit file is valid', (context) => {
   const { error, status, stderr } = spawnSync(
     'systemd-analyze',
     ['verify', path('docker/seaworthy.service')],

@@ -18,7 +18,7 @@ const documents = parseAllDocuments(readFileSync(path('docker/kubernetes.yaml'),
 const KINDS = { Role, RoleBinding, Service, ServiceAccount, StatefulSet, PodDisruptionBudget } as const;
 const set = new StatefulSet(documents.at(-1));
 
-it('the manifests for Kubernetes are what its schemas ask for', () => {
+it('the Kubernetes manifests conform to the Kubernetes schemas', () => {
   expect(documents.map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
     'PodDisruptionBudget seaworthy',
     'ServiceAccount seaworthy',
@@ -34,7 +34,7 @@ it('the manifests for Kubernetes are what its schemas ask for', () => {
   expect(() => new StatefulSet(wrong as never).validate()).toThrow();
 });
 
-it('the StatefulSet keeps the released fields that Kubernetes refuses to change', () => {
+it('the StatefulSet has the same immutable fields as in the released manifest', () => {
   const {
     template: _template,
     replicas: _replicas,
@@ -54,7 +54,7 @@ it('the StatefulSet keeps the released fields that Kubernetes refuses to change'
   });
 });
 
-it('a server takes the options that they set', () => {
+it('a server accepts the options that the Kubernetes manifests set', () => {
   const variables = set.spec?.template.spec?.containers[0]?.env ?? [];
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-deployment-'));
   const secret = join(directory, 'secret');

@@ -24,11 +24,11 @@ const isInstalled = () => {
   }
 };
 
-/** A computer of Kubernetes on which nothing ever starts. */
+/** A fake Kubernetes node, on which no pod ever starts. */
 const NODE = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'computer' } };
 const ROOM = { cpu: '64', memory: '64Gi', pods: '200' };
 
-/** The control plane of Kubernetes, which keeps everything in `endpoints`. */
+/** Starts the control plane of Kubernetes, which keeps its state in the store at `endpoints`. */
 async function startKubernetes(directory, endpoints, tls) {
   const keys = generateKeyPairSync('rsa', {
     modulusLength: 2048,
@@ -82,7 +82,7 @@ async function startKubernetes(directory, endpoints, tls) {
   return { kubectl, stop: () => stop(processes) };
 }
 
-it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader fails', async () => {
+it.skipIf(!isInstalled())('Kubernetes keeps its state in Seaworthy, even when the leader fails', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'seaworthy-kubernetes-'));
   const certs = join(directory, 'certs');
   execFileSync(process.execPath, [
@@ -101,7 +101,9 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
   try {
     kubernetes = await startKubernetes(directory, cluster.endpoints, join(certs, 'kubernetes'));
     const { kubectl } = kubernetes;
-    /** Waits until `count` pods of an application have a computer, or none needs one. */
+    /**
+     * Waits until an application has `count` pods. With `isPlaced`, only the pods that are scheduled on the node count.
+     */
     const pods = (selector, count, isPlaced) =>
       until(
         `${count} pods`,
@@ -113,7 +115,7 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
         { retryOnError: true },
       );
 
-    // The manifests of this project are right, and do what they say.
+    // This project's manifests are accepted, and create the expected pods.
     await kubectl('apply', '-f', path('docker/kubernetes.yaml'));
     await pods('app.kubernetes.io/name=seaworthy', 3, false);
 
@@ -131,7 +133,7 @@ it.skipIf(!isInstalled())('Kubernetes keeps its state here, also when the leader
     cluster.restart(leader);
 
     expect(await kv.count({ prefix: '/registry/pods/default/' })).toBe(23);
-    // What came before is forgotten from time to time, and Kubernetes goes on.
+    // Kubernetes compacts the history from time to time, and keeps working afterwards.
     await until('a compaction', async () => Number((await kv.get('compact_rev_key'))?.text) > 0, {
       retryOnError: true,
     });

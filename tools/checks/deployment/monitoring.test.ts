@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 const directory = new URL('../../../docker/monitoring/', import.meta.url);
 
-it('alerts and dashboard ask only for metrics that there are', () => {
+it('the alerts and the dashboard query only metrics that exist', () => {
   const known = new Set(
     [...read('docs/reference/metrics.md').matchAll(/^\| `(\w+)/gm)].map(([, name]) => name),
   );

@@ -20,7 +20,7 @@ const hasPrometheus = () => {
 };
 
 const dashboard = JSON.parse(readFileSync(path('docker/monitoring/grafana-dashboard.json'), 'utf8'));
-/** Each selects a series only if a metric with etcd's name holds a plausible measurement. */
+/** Each query selects a series only if a metric with etcd's name holds a plausible measurement. */
 const ETCD_QUERIES = [
   'histogram_quantile(0.5, etcd_network_peer_round_trip_time_seconds_bucket{To=~"[0-9a-f]{16}"}) > 0',
   'rate(etcd_network_peer_sent_bytes_total{To!=""}[1m]) > 0',
@@ -36,7 +36,7 @@ const queries = [
   ...ETCD_QUERIES,
 ];
 
-/** A configuration like the one in the repository, for servers that are elsewhere, and in more of a hurry. */
+/** Writes a copy of the repository's Prometheus configuration, with the test's endpoints and shorter intervals. */
 function configure(directory, endpoints) {
   copyFileSync(path('docker/monitoring/alerts.yml'), join(directory, 'alerts.yml'));
   const given = readFileSync(path('docker/monitoring/prometheus.yml'), 'utf8');
@@ -49,7 +49,7 @@ function configure(directory, endpoints) {
 }
 
 it.skipIf(!hasPrometheus())(
-  'Prometheus has an answer to every query of the dashboard, and for the names of etcd',
+  "Prometheus returns data for every query of the dashboard, and for etcd's metric names",
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'seaworthy-prometheus-'));
     const certs = join(directory, 'certs');

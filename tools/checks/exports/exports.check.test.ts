@@ -14,7 +14,7 @@ function lineOf({ name, isValue, tag }: Export): string {
 describe.each(names)('the package %s', (name) => {
   const entryPoints = [...entryPointsOf(name)];
 
-  it('exports what its exports.txt lists; `npm run generate` renews the list', async () => {
+  it('exports exactly what its exports.txt lists (`npm run generate` updates the list)', async () => {
     const sections = entryPoints.map(
       ([specifier, file]) =>
         `${specifier}${isInternal(file) ? ' (internal)' : ''}\n${readExports(file).map(lineOf).join('')}`,

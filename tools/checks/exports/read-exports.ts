@@ -1,5 +1,5 @@
-// Reads what an entry point exports from its sources. Parsing is enough, and much faster than type checking:
-// `verbatimModuleSyntax` makes every export of a type say so.
+// Reads the exports of an entry point from its sources. Parsing is much faster than type checking, and is sufficient
+// because `verbatimModuleSyntax` requires every export of a type to be marked as such.
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ export interface Export {
   readonly name: string;
   /** False for a type, which does not exist at run time. */
   readonly isValue: boolean;
-  /** The tag in its comment that tells users not to build on it. */
+  /** The JSDoc tag, if any, that tells users not to rely on the export. */
   readonly tag: 'deprecated' | 'internal' | undefined;
 }
 

@@ -1,15 +1,18 @@
 // usage: node changes.test.support.mjs USE
-// Runs one of the uses of a library, and prints as its last line what differs in the process afterwards.
+// Runs one of the library use cases. Its last line of output lists what the use case has changed in the process.
 import { builtinModules, createRequire } from 'node:module';
 
 import * as uses from './uses.test.support.mjs';
 
 const require = createRequire(import.meta.url);
-/** Loading these warns, or changes the process. */
+/** Loading these modules prints a warning, or changes the process. */
 const SKIPPED = /^_|^node:|^(?:domain|repl|sys|punycode|wasi|trace_events|process)$/;
 const isObject = (value) => Object(value) === value;
 
-/** By name: the properties of the globals and of the modules of Node.js, of what those hold, and of its prototypes. */
+/**
+ * Records, by name, the properties of the globals and of the built-in modules, of the objects that they hold, and of
+ * the prototypes of those objects.
+ */
 function describeProcess() {
   const facts = new Map();
   const visit = (name, object, depth) => {
@@ -39,7 +42,7 @@ function describeProcess() {
     ['env', process.env],
     ...builtinModules.filter((name) => !SKIPPED.test(name)).map((name) => [name, require(name)]),
   ];
-  // A getter of Node.js may replace itself when it is first used.
+  // Read every property first, because a getter of Node.js may replace itself when it is first used.
   for (const [, root] of roots)
     for (const key of Object.getOwnPropertyNames(root))
       if (!['arguments', 'caller'].includes(key)) Reflect.get(root, key);

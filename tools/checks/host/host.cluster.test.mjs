@@ -1,4 +1,5 @@
-// A library is a guest in its user's process. `docs/internals/own-implementations.md` has the reason for each exception.
+// A library must not change the global state of its user's process. `docs/internals/own-implementations.md` gives the
+// reason for each exception.
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// What the tutorials do with each library. Each imports it only when it is called, since an import may change the process too.
+// Uses each library as the tutorials do. Each function imports its library only when it is called, since an import may
+// change the process too.
 import assert from 'node:assert/strict';
 
 const LONG = { timeoutMs: 120_000 };
@@ -6,7 +7,7 @@ const LONG = { timeoutMs: 120_000 };
 class Counter {
   total = 0;
   apply(amount) {
-    // No use takes this branch, and the coverage must say so.
+    // No use case takes this branch, and the coverage report must show it as not covered.
     if (amount < 0) return 'negative';
     return (this.total += amount);
   }
@@ -18,7 +19,7 @@ class Counter {
   }
 }
 
-/** It is built on `core`, `storage-fs` and `transport-ws`. */
+/** This also exercises `core`, `storage-fs` and `transport-ws`, on which the replica library is built. */
 export async function replica([port]) {
   const { startReplica } = await import('@seaworthy/replica');
   for (const total of [1, 2]) {

@@ -1,11 +1,11 @@
-/** A variable of the environment, since the runs of some suites are in other processes. */
+/** This is an environment variable, because some suites start their runs in other processes. */
 export const THOROUGH = 'SEAWORTHY_DETECT_THOROUGH';
 
 export function isThorough(): boolean {
   return process.env[THOROUGH] === 'true';
 }
 
-/** The same for the time limit of each run, in seconds. */
+/** The environment variable for the time limit of each run, in seconds. */
 export const TIME_LIMIT = 'SEAWORTHY_DETECT_TIME_LIMIT';
 
 export function timeLimit(): number | undefined {

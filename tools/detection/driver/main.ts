@@ -1,5 +1,5 @@
-// Measures which known bugs a run catches, and after how many seconds. Exits with 1 if a correct system is INVALID,
-// or a bug is caught less often than its set demands. `--help` lists the options.
+// Measures which known bugs a run catches, and after how many seconds. Exits with 1 if a correct system is judged
+// INVALID, or if a bug is caught less often than its set requires. `--help` lists the options.
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 
@@ -89,14 +89,17 @@ if (!Object.hasOwn(SUITES, suite))
   command.error(`expected ${Object.keys(SUITES).join(', ')}, found ${suite}`);
 const defaults = SUITES[suite as keyof typeof SUITES];
 const { seeds = defaults.seeds, jobs = defaults.jobs, store = join(defaultStore('.'), suite) } = options;
-// The runs may be in other processes, which inherit this.
+// The runs may be in other processes, which inherit these variables.
 process.env[WITHOUT] = options.without.join();
 process.env[THOROUGH] = String(options.thorough);
 process.env[TIME_LIMIT] = String(options.timeLimit ?? '');
 
 const print = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** A name stands for a subject with its twin or its variants, for the bugs of a set, or for all correct subjects. */
+/**
+ * A name selects a subject together with its correct twin or its variants, or all bugs of a set. The name `correct`
+ * selects all correct subjects.
+ */
 function isNamed({ name, set, isCorrect }: Subject, wanted: string): boolean {
   return wanted === name.split(' ')[0] || wanted === (isCorrect ? 'correct' : set);
 }

@@ -5,7 +5,7 @@ import type { Outcome, Run, Subject } from './subject.ts';
 interface RunOptions {
   readonly firstSeed: number;
   readonly jobs: number;
-  /** Whether each caught bug is shrunk. */
+  /** Whether each run that catches a bug is shrunk. */
   readonly shrinks?: boolean;
   readonly onRun?: (run: Run, done: number, total: number) => void;
 }

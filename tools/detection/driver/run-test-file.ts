@@ -12,7 +12,7 @@ import { isThorough, timeLimit } from './depth.ts';
 import type { Outcome } from './subject.ts';
 
 const CLI = fileURLToPath(new URL('../../../packages/chaos/dist/cli.js', import.meta.url));
-/** A runner that takes this long hangs. Its watchdog removes the nodes once it is killed. */
+/** A runner that takes this long is assumed to hang. Once it is killed, its watchdog removes the nodes. */
 const DEADLINE_MS = 15 * 60_000;
 
 interface TestRun {
@@ -23,7 +23,7 @@ interface TestRun {
   readonly seed: number;
   /** What counts as the bug. Default: any violation. */
   readonly anomaly?: Anomaly;
-  /** Gets the command's output and results. */
+  /** The folder for the command's output and results. */
   readonly folder: string;
   readonly flags?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;

@@ -23,7 +23,7 @@ it.each<[string, boolean, Run[]]>([
   ['two misses in five', false, [missed, missed]],
   ['a miss and a late run', false, [missed, { ...found, seconds: 181 }]],
   ['a run without a verdict', false, [found, { ...missed, verdict: 'error' }]],
-])('a bug with %s passes: %s', (_, passes, others) => {
+])('whether a bug with %s passes the scoring: %s', (_, passes, others) => {
   expect(scoreAll([found, found, found, ...others])).toMatchObject([{ passes }]);
 });
 
@@ -32,12 +32,12 @@ it.each<[Run['verdict'][], boolean]>([
   [['unknown', 'unknown'], false],
   [['invalid'], false],
   [['error'], false],
-])('a correct system with %j among twenty runs passes: %s', (verdicts, passes) => {
+])('whether a correct system with the verdicts %j among twenty runs passes the scoring: %s', (verdicts, passes) => {
   const runs = Array.from({ length: 20 }, (_, at) => ({ ...valid, verdict: verdicts[at] ?? 'valid' }));
   expect(scoreAll(runs)).toMatchObject([{ passes }]);
 });
 
-it('the table has the median and the worst time of the runs that caught the bug, for subjects and sets', () => {
+it('the table shows, for each subject and each set, the median and the worst time of the runs that caught the bug', () => {
   const runs = [100, 20, 200, 40].map((seconds) => ({ ...found, seconds }));
   const table = formatTable(scoreAll([...runs, missed, valid]));
   expect(table).toMatch(/^db +3\/5 +70 s +200 s +FAILED$/m);

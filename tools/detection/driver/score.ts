@@ -1,7 +1,7 @@
 import type { Run, Subject } from './subject.ts';
 
 const MAX_REASON = 300;
-/** Of more subjects, the table lists only those with an unexpected run. */
+/** If there are more subjects than this, the table lists only the subjects with an unexpected run. */
 const MAX_ROWS = 120;
 
 export interface Score {
@@ -16,7 +16,9 @@ export function isExpected({ subject, verdict, isCaught }: Run): boolean {
   return subject.isCorrect ? verdict === 'valid' : isCaught;
 }
 
-/** A correct subject is never INVALID, and every run has a verdict. */
+/**
+ * Scores each subject. A subject fails if any of its runs has no verdict, or if it is correct and any run is INVALID.
+ */
 export function scoreAll(all: readonly Run[]): Score[] {
   return [...new Set(all.map(({ subject }) => subject))].map((subject) => {
     const { isCorrect, leastShare, limitSeconds = Infinity } = subject;
@@ -37,7 +39,7 @@ export function formatRun(run: Run): string {
     .join('\n    ');
 }
 
-/** A row for each subject, and then one for the bugs and one for the correct systems of each set. */
+/** Formats a row for each subject. Each set then gets one row for its bugs, and one row for its correct systems. */
 export function formatTable(scores: readonly Score[]): string {
   const listed = scores.filter(({ hits, runs }) => scores.length <= MAX_ROWS || hits < runs.length);
   const groupOf = ({ subject }: Score): string => `${subject.set}: ${subject.isCorrect ? 'correct' : 'bugs'}`;
@@ -59,7 +61,7 @@ export function formatTable(scores: readonly Score[]): string {
     .join('\n');
 }
 
-/** The times are those of the runs that ended as expected, late ones too. */
+/** The times cover all runs that ended as expected, including runs that exceeded the time limit. */
 function rowOf(name: string, scores: readonly Score[]): string[] {
   const runs = scores.flatMap((score) => score.runs);
   const seconds = runs

@@ -4,7 +4,7 @@ import type { Shrunk } from './subject.ts';
 
 const AIM = { seconds: 300, faults: 3 };
 
-/** Judges by what a user is told. */
+/** Judges the shrinking by the output that a user sees. */
 export async function judgeShrinking(shrink: () => Promise<string>): Promise<Shrunk> {
   const begin = performance.now();
   const text = await shrink().catch(messageOf);

@@ -1,7 +1,10 @@
 import type { Verdict } from '../../../packages/chaos/src/runner/verdict/results.ts';
 
 export interface Shrunk {
-  /** Whether it gave, within five minutes, a plan of at most three faults that fails at least every second time. */
+  /**
+   * Whether shrinking produced, within five minutes, a plan of at most three faults that fails in at least half of its
+   * runs.
+   */
   readonly meetsAim: boolean;
   readonly description: string;
 }
@@ -15,7 +18,7 @@ export interface Outcome {
   readonly seconds: number;
   readonly reason?: string | undefined;
   readonly folder?: string | undefined;
-  /** Shrinks the run, and returns what that has printed. */
+  /** Shrinks the run, and returns the output of the shrinking. */
   readonly shrink?: () => Promise<string>;
   readonly shrunk?: Shrunk;
 }
@@ -25,13 +28,16 @@ export interface Subject {
   readonly set: string;
   readonly name: string;
   readonly isCorrect: boolean;
-  /** The least share of the runs that must catch the bug or, if it is correct, be VALID. */
+  /**
+   * The minimum fraction of the runs that must catch the bug. For a correct system, it is the fraction that must be
+   * VALID.
+   */
   readonly leastShare: number;
-  /** A later catch does not count towards that share. */
+  /** A run that takes longer than this to catch the bug does not count towards `leastShare`. */
   readonly limitSeconds?: number;
-  /** How many seeds it gets. */
+  /** The number of seeds with which the subject is run. */
   readonly seeds: number;
-  /** `job` numbers the runs that go on at the same time. */
+  /** `job` is a number that distinguishes concurrent runs. */
   run(seed: number, job: number): Promise<Outcome>;
 }
 

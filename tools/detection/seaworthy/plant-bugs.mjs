@@ -1,6 +1,9 @@
-// Plants every known bug in turn, lets the simulator search for it, and prints when and by which check each was caught.
-// `node plant-bugs.mjs [ID …]` tries only some. Exits with 1 if a bug is missed, or the unmodified code fails.
-//   --generated   uses the plans of the seeds as they are, without any bug's schedule or settings; a miss is then no failure
+// Plants every known bug in turn, lets the simulator search for it, and prints when and by which check each bug was
+// caught.
+// `node plant-bugs.mjs [ID …]` tries only the named bugs. Exits with 1 if a bug is missed, or the unmodified code
+// fails.
+//   --generated   uses only the plans that the seeds generate, without any bug's own schedule or settings;
+//                 a missed bug is then not a failure
 //   --seeds N     tries N seeds for each bug
 //   --from N      begins with seed N
 //   --workers N   tries N bugs at a time
@@ -28,7 +31,8 @@ const options = {
 };
 const here = dirname(fileURLToPath(import.meta.url));
 const packages = join(here, '..', '..', '..', 'packages');
-// The bundle imports the dependencies of chaos. npm puts them into the root, so a fresh clone has no such folder.
+// The bundle is written here so that it can import the dependencies of chaos. npm hoists them to the root, so this
+// folder does not exist in a fresh clone.
 await mkdir(join(packages, 'chaos', 'node_modules'), { recursive: true });
 const folder = await mkdtemp(join(packages, 'chaos', 'node_modules', '.plant-bugs-'));
 try {

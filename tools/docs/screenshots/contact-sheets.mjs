@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 
-/** How many screenshots a sheet holds, and how many of them stand side by side. */
+/** How many screenshots a sheet holds, and in how many columns. */
 const LAYOUTS = {
   desktop: { most: 4, columns: 2, width: 1_000 },
   phone: { most: 5, columns: 5, width: 390 },

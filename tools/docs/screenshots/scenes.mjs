@@ -1,4 +1,5 @@
-// The clusters that are photographed. Each scene resolves with the URL of its page and a function that ends it.
+// The clusters of which screenshots are taken. Each scene resolves with the URL of its page, and a function that stops
+// the cluster.
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +43,7 @@ async function post(url, body, headers = {}) {
 }
 
 async function addExamples(url) {
-  // A ready cluster refuses transactions until it has raised its feature level.
+  // Even a cluster that is ready refuses transactions until it has raised its feature level.
   await until('a transaction', () =>
     post(`${url}/v1/txn`, { then: [{ delete: 'motd' }] }).catch(() => false),
   );

@@ -14,7 +14,7 @@ import {
 import { fileAddress, repositoryAddress } from '../../release/address/repository-address.ts';
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url));
-/** Readers run in ascending order, and arguments must override the file of options. */
+/** TypeDoc's option readers run in ascending order, and the arguments must override the options file. */
 const AFTER_FILES = 300;
 
 const repository = repositoryAddress(ROOT);

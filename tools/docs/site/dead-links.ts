@@ -6,8 +6,8 @@ const GENERATED = /^(?:api|report)\//;
 const ORIGIN = 'https://site.invalid';
 
 /**
- * `PAGE: LINK` for each link or image of the built site whose file or anchor is missing. VitePress itself checks neither
- * anchors nor its menus. `base` is the path under which the site is served.
+ * Returns `PAGE: LINK` for each link or image of the built site whose file or anchor is missing. VitePress itself
+ * checks neither anchors nor the links in its menus. `base` is the path under which the site is served.
  */
 export function deadLinks(site: string, base: string): string[] {
   const texts = new Map<string, string>();

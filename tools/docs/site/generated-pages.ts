@@ -17,8 +17,8 @@ export function writeApiReference(out: string, ...args: readonly string[]): void
 }
 
 /**
- * Analyzes a stored run of the deliberately naive store, so that the report has a violation to look at. The analysis writes into
- * the run's folder, so it gets a copy at `run`.
+ * Analyzes a stored run of the deliberately naive store, so that the report has a violation to show. The analysis
+ * writes into the run's folder, so it works on a copy at `run`.
  */
 export function writeReport(file: string, run: string): void {
   cpSync(join(HERE, 'testdata', 'naive-run'), run, { recursive: true });

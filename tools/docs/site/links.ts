@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 
 import { fileAddress } from '../../release/address/repository-address.ts';
 
-/** The anchor that GitHub gives a heading, so that one link serves the repository and the site. */
+/** The anchor that GitHub gives a heading. The site uses the same anchors, so that a link works in both places. */
 export function slugOf(heading: string): string {
   return heading
     .toLowerCase()
@@ -11,8 +11,8 @@ export function slugOf(heading: string): string {
 }
 
 /**
- * Where `link` leads on the site. `page` is relative to `docs/`. A link out of that folder goes to the repository, and is
- * `null` if the repository has no address.
+ * The target of `link` on the site. `page` is relative to `docs/`. A link that leaves `docs/` points to the repository
+ * instead, or is `null` if the repository has no address.
  */
 export function linkOnSite(page: string, link: string, repository: string | null): string | null {
   if (/^(?:[a-z]+:|#)/.test(link)) return link;

@@ -1,6 +1,7 @@
 /**
- * Options of the site's search, which takes a flag such as `--time-limit` as one word and prefers the reference for it.
- * VitePress sends these functions to the browser as text, so they may use nothing outside themselves.
+ * Options of the site's search. It treats a flag such as `--time-limit` as one word, and ranks the reference pages
+ * first for a flag. VitePress sends these functions to the browser as text, so they must not refer to anything outside
+ * their own body.
  */
 export const SEARCH = {
   options: {

@@ -6,8 +6,8 @@ export interface SidebarItem {
 }
 
 /**
- * The sidebar, from the manual's index: a group for each heading of the second or third level, and an entry for each list
- * item that begins with a link to a page of the manual.
+ * Builds the sidebar from the manual's index. Each second-level or third-level heading becomes a group. Each list item
+ * that begins with a link to a page of the manual becomes an entry.
  */
 export function sidebarOf(index: string): SidebarItem[] {
   const paths: SidebarItem[] = [];

@@ -1,4 +1,4 @@
-// The whole site takes over a minute to build, so this tries each of its parts on a small input.
+// The whole site takes over a minute to build, so these tests try each part of the build on a small input.
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,18 +13,18 @@ const HERE = fileURLToPath(new URL('.', import.meta.url));
 const scratch = mkdtempSync(join(tmpdir(), 'seaworthy-site-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
-it('writes the API reference of a package', () => {
+it('the site build writes the API reference of a package', () => {
   writeApiReference(join(scratch, 'api'), '--entryPoints', join(HERE, '../../../packages/transport-ws'));
   expect(readFileSync(join(scratch, 'api', 'index.html'), 'utf8')).toContain('@seaworthy/transport-ws');
 });
 
-it('writes the report of the stored run', () => {
+it('the site build writes the report of the stored run', () => {
   writeReport(join(scratch, 'report.html'), join(scratch, 'run'));
   const page = readFileSync(join(scratch, 'report.html'), 'utf8');
   expect(/<title>(\w+)/.exec(page)?.[1]).toBe('Invalid');
 });
 
-it('renders a link of the manual with the configuration of the site', async () => {
+it("the site's configuration renders a link of the manual as a link to the HTML page", async () => {
   const { srcDir, markdown, pages } = await resolveConfig(HERE, 'build', 'production');
   expect(pages).toContain('guides/watches.md');
   const renderer = await createMarkdownRenderer(srcDir, markdown);

@@ -63,7 +63,7 @@ describe.skipIf(!existsSync(executablePath))('the site at 1,300 px', () => {
   it.each([
     ['--time-limit', '/reference/chaos.html#faults'],
     ['--election-timeout-ms', '/reference/configuration.html#raft'],
-  ])('finds the definition of %s first', async (flag, link) => {
+  ])('lists the definition of %s first in the search results', async (flag, link) => {
     await page.goto(address, { waitUntil: 'networkidle' });
     await page.locator('#local-search button').click();
     await page.locator('#localsearch-input').fill(flag);

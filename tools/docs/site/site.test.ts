@@ -16,15 +16,15 @@ it.each([
   ['../../docker/chart', `${REPOSITORY}/blob/main/docker/chart`],
   ['#here', '#here'],
   ['https://example.com/a.md', 'https://example.com/a.md'],
-])('a guide that links to %s leads to %s', (link, expected) => {
+])('the link %s in a guide becomes %s on the site', (link, expected) => {
   expect(linkOnSite('guides/transactions.md', link, REPOSITORY)).toBe(expected);
 });
 
-it('has no link out of the manual if the repository has no address', () => {
+it('a link that leaves the manual is dropped if the repository has no address', () => {
   expect(linkOnSite('start.md', '../docker/chart', null)).toBeNull();
 });
 
-it('makes the sidebar from the index', () => {
+it("the sidebar is built from the manual's index", () => {
   const index = [
     '## Use',
     '- [Start](start.md) is first.',
@@ -43,7 +43,7 @@ it('makes the sidebar from the index', () => {
   ]);
 });
 
-it('finds links to missing pages, anchors and images, and those that leave the base', () => {
+it('the link check finds links to missing pages, anchors and images, and links that leave the base path', () => {
   const site = mkdtempSync(join(tmpdir(), 'seaworthy-site-'));
   onTestFinished(() => rmSync(site, { recursive: true }));
   const alive = ['/base/', './a.html#top', '#top', 'https://example.com/gone'];

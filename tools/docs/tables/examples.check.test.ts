@@ -7,7 +7,7 @@ import { runProgram } from '../../../packages/client/src/cli/run-program.test.su
 
 type Run = (args: string[]) => Promise<{ code: number; stdout: string }>;
 
-/** Has the parser read the example of each command, and lets no command act. */
+/** Passes the example of each command to the parser, with all actions disabled. */
 async function checkExamples(program: string, run: Run, commands: readonly string[]): Promise<void> {
   const action = Reflect.get(Command.prototype, 'action');
   const actions = vi.spyOn(Command.prototype, 'action').mockImplementation(function (this: Command) {
@@ -25,12 +25,12 @@ async function checkExamples(program: string, run: Run, commands: readonly strin
   }
 }
 
-it('each command of seaworthy has an example that its parser takes', async () => {
+it('each command of seaworthy has an example that its parser accepts', async () => {
   const commands = (await commandsOf()).map(([name]) => name).filter((name) => name !== '');
   await checkExamples('seaworthy', (args) => runProgram({ args }), commands);
 });
 
-it('each command of seaworthy-chaos has an example that its parser takes', async () => {
+it('each command of seaworthy-chaos has an example that its parser accepts', async () => {
   const run: Run = async (args) => {
     let stdout = '';
     const write = (text: string): void => void (stdout += text);

@@ -63,7 +63,7 @@ it('the manual lists the options of the server', async () => {
         defaultText,
       } = factsOf(configurationSchema.shape[name]);
       const flag = placeholder === undefined ? `--${name}` : `--${name} <${placeholder}>`;
-      // Markdown would take a placeholder for a tag, and hide it.
+      // Escape `<`, because Markdown would treat a placeholder as an HTML tag, and hide it.
       return [code(flag), defaultText?.replaceAll('<', '\\<') ?? code(String(fallback)), description];
     });
   await page.expectUpToDate();

@@ -5,11 +5,14 @@ import { codeSpans } from '@seaworthy/test-support';
 import { format, resolveConfig } from 'prettier';
 import { expect } from 'vitest';
 
-/** Stands in a generated row for text that the code does not have. The page's test fails until it is replaced. */
+/**
+ * A placeholder in a generated row for text that cannot be derived from the code. The page's test fails until it is
+ * replaced.
+ */
 export const UNWRITTEN = 'DESCRIBE THIS';
 
 export interface Table {
-  /** The heading of the second level above the table. */
+  /** The second-level heading above the table. */
   readonly section: string;
   header: string[];
   rows: string[][];
@@ -70,8 +73,8 @@ export class PageTables {
 }
 
 /**
- * Makes the first column of `tables` list each of `names` once. Existing rows keep their place and their text, and a new name
- * gets a row in the last table. `nameOf` takes the name out of a code span that also shows arguments.
+ * Makes the first column of `tables` list each of `names` once. Existing rows keep their position and their text, and a
+ * new name gets a row in the last table. `nameOf` extracts the name from a code span that also shows arguments.
  */
 export function listNames(
   tables: readonly Table[],
@@ -91,7 +94,7 @@ export function listNames(
   }
 }
 
-/** `names` as code spans, in the order that they have in `cell`, with new ones last. */
+/** Formats `names` as code spans, in the order that they have in `cell`. New names come last. */
 export function inOrderOf(cell: string | undefined, names: readonly string[]): string[] {
   return [...new Set([...codeSpans(cell).filter((name) => names.includes(name)), ...names])].map(code);
 }

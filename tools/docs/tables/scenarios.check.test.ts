@@ -8,7 +8,7 @@ import { isInMatrix } from '../../detection/other-systems/matrix/trial.ts';
 import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
 import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
 
-/** The titles of a file's tests as they stand in its source. */
+/** The titles of a file's tests, as they are written in its source. */
 function titlesIn(source: string): string[] {
   return [...source.matchAll(/\bit(?:\.each\([^)]*\))?\(\s*(['`])((?:\\.|(?!\1).)*)\1/g)].map(
     ([, , title = '']) => title,

@@ -5,18 +5,18 @@ import { files, findings, pages, read, root } from '../../checks/repository-file
 import { filesWithAddress } from './files-with-address.ts';
 
 describe('the repository', () => {
-  it('names no address of its own', () => {
+  it('does not hard-code its own address', () => {
     const address =
       /(?:github(?:usercontent)?\.com|github\.io|ghcr\.io)[/:](?:[\w.-]+\/)?seaworthy|seaworthy[\w-]*\.github\.io/gi;
     expect(findings(files, (file) => read(file).match(address) ?? [])).toEqual([]);
   });
 
-  it('has no command that takes our packages from the registry', () => {
+  it('documents no command that installs our packages from the registry', () => {
     const command = /\b(?:npm (?:install|i|add)(?: [^\s`#&]+)*? @?seaworthy|npx(?: -\S+)* @seaworthy)\S*/g;
     expect(findings(pages, (page) => read(page).match(command) ?? [])).toEqual([]);
   });
 
-  it.each(['docker-compose.yml', 'docker-compose.secure.yml'])('lets %s pull no image', (name) => {
+  it.each(['docker-compose.yml', 'docker-compose.secure.yml'])('prevents %s from pulling any image', (name) => {
     const { services } = parse(read(`docker/${name}`), { merge: true }) as {
       services: Record<string, { image?: string; pull_policy?: string }>;
     };

@@ -3,7 +3,7 @@ import { join, posix } from 'node:path';
 
 import { fileAddress } from './repository-address.ts';
 
-/** The texts, by path in `checkout`, of the files that name the repository once they are published. */
+/** The published contents of the files that name the repository, keyed by their path in `checkout`. */
 export function filesWithAddress(checkout: string, repository: string): Map<string, string> {
   const files = new Map<string, string>();
   const edit = (path: string, change: (text: string) => string): void => {
@@ -19,7 +19,7 @@ export function filesWithAddress(checkout: string, repository: string): Map<stri
   return files;
 }
 
-/** npm accepts a package's provenance only if `repository` names where it was built. */
+/** npm accepts a package's provenance only if `repository` names the repository in which the package was built. */
 function publishedManifest(text: string, directory: string, repository: string): string {
   const manifest = {
     ...(JSON.parse(text) as object),

@@ -20,7 +20,7 @@ it.each([
   expect(webAddressOf(remote)).toBe(address);
 });
 
-it('takes the address from GitHub, else from the origin, else has none', () => {
+it("the repository's address comes from GitHub's variables, or else from git's origin, or else is null", () => {
   const cwd = mkdtempSync(join(tmpdir(), 'seaworthy-address-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   execFileSync('git', ['init', '--quiet'], { cwd });

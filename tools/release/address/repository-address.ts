@@ -1,6 +1,9 @@
 import { spawnSync } from 'node:child_process';
 
-/** The web address of the repository that `checkout` is from: by GitHub's variables, else by git's origin, else `null`. */
+/**
+ * The web address of the repository that `checkout` comes from. It is taken from GitHub's environment variables, or
+ * else from git's origin. `null` if neither gives an address.
+ */
 export function repositoryAddress(checkout: string, env: NodeJS.ProcessEnv = process.env): string | null {
   const { GITHUB_SERVER_URL: server = '', GITHUB_REPOSITORY: name = '' } = env;
   if (server !== '' && name !== '') return `${server}/${name}`;

@@ -1,4 +1,5 @@
-// An archive holds a folder and what a test must find in it. It is JSON under Brotli, which needs no program but Node.
+// An archive holds a folder, and the contents that a test must find in that folder. Its format is Brotli-compressed
+// JSON, which needs no program other than Node.
 import { mkdir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, sep } from 'node:path';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
@@ -9,10 +10,16 @@ interface Archive<Expected> {
   readonly files: Record<string, string | null>;
 }
 
-/** Lock files describe the machine that recorded the data. The others are large, and `analyze` does not read them. */
+/**
+ * Lock files are omitted because they describe the machine that recorded the data. The other files are omitted because
+ * they are large, and `analyze` does not read them.
+ */
 const OMITTED = /^(?:lock(?:\..+)?|live\.jsonl|index\.html)$/;
 
-/** Writes a new archive. It refuses to replace one, because only its release can write that data. */
+/**
+ * Writes a new archive. It refuses to replace an existing archive, because only the release that recorded an archive
+ * can produce its data.
+ */
 export async function pack(folder: string, expected: unknown, file: string): Promise<void> {
   const archive: Archive<unknown> = { expected, files: {} };
   for (const name of (await readdir(folder, { recursive: true })).sort()) {
@@ -26,7 +33,7 @@ export async function pack(folder: string, expected: unknown, file: string): Pro
   await writeFile(file, brotliCompressSync(JSON.stringify(archive), { params }), { flag: 'wx' });
 }
 
-/** Writes the files of an archive into `folder`, and returns what a test must find in them. */
+/** Writes the files of an archive into `folder`, and returns the contents that a test must find in them. */
 export async function unpack<Expected>(file: string, folder: string): Promise<Expected> {
   const { expected, files } = JSON.parse(
     brotliDecompressSync(await readFile(file)).toString(),

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { TestProcess } from '@seaworthy/test-support';
 
 const CHAOS = fileURLToPath(new URL('../../../packages/chaos/bin/seaworthy-chaos.js', import.meta.url));
-/** The run needs neither Docker nor root. It supplies data, so its throughput does not matter. */
+/** The run needs neither Docker nor root. It only has to produce data, so its throughput does not matter. */
 const FLAGS = [
   '--env=local',
   '--nodes=3',

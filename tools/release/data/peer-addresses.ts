@@ -4,8 +4,9 @@ import { createServer } from 'node:net';
 import { until } from '@seaworthy/test-support';
 
 /**
- * Gives the members consecutive ports, and waits until these are free. A data directory stores the addresses of its peers, and
- * its node contacts them when it starts. The ports are therefore fixed, and lie outside the range of all other tests.
+ * Gives the members consecutive ports, and waits until those ports are free. A data directory stores the addresses of
+ * its peers, and its node contacts them when it starts. The ports are therefore fixed, and lie outside the range that
+ * all other tests use.
  */
 export async function peerAddresses(
   members: readonly string[],

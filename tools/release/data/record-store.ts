@@ -25,7 +25,7 @@ export function recordStore(folder: string, backups: string): Promise<StoreConte
     await anonymous.close();
     const kv = await servers.connect(access.admin);
 
-    // The first half ends up in a snapshot, and the end of the second half only in the log.
+    // The first half of the writes ends up in a snapshot. The last writes of the second half exist only in the log.
     const early = await writeHalf(kv, 'early');
     const { revision: past } = await kv.put('shop/open', 'yes');
     const id = await openSession(servers, access);
@@ -46,7 +46,7 @@ export function recordStore(folder: string, backups: string): Promise<StoreConte
     await kv.backup(join(backups, 'encrypted.backup'), { key: BACKUP_KEY });
     await kv.close();
     await untilIdentical(servers);
-    // One directory is left as after a crash, and two as after a shutdown.
+    // Kill one node and shut down the other two, so that the archive has data directories of both kinds.
     await Promise.all(servers.processes.map((server, at) => server.stop(at === 0 ? 'SIGKILL' : 'SIGTERM')));
     return { clusterId: 'seaworthy', keys, leases: { ...early, ...late }, access, history, session };
   });
@@ -62,7 +62,7 @@ async function enableAccessControl({ access }: Client): Promise<NonNullable<Cont
   return { admin, token };
 }
 
-/** Writes about 250 entries of various kinds, and returns the leases among them. */
+/** Writes about 250 entries of various kinds, and returns the leases that it created. */
 async function writeHalf(kv: Client, half: string): Promise<Contents['leases']> {
   for (let count = 0; count < 250; count++) await kv.put(`config/${count % 100}`, `${half} ${count}`);
   await kv.put(`${half}/empty`, '');

@@ -1,4 +1,4 @@
-// The program whose data the replica archives hold. It must keep working unchanged, like a user's program.
+// The program that wrote the data in the replica archives. Like a user's program, it must keep working without changes.
 import { join } from 'node:path';
 
 import { startReplica, type Replica } from '@seaworthy/replica';

@@ -79,7 +79,7 @@ async function untilReady(endpoint: string, processes: readonly TestProcess[]): 
   await until(`${endpoint} to be ready`, isReady, { details });
 }
 
-/** Waits until all servers have the same state, so that what a client reads from one holds for each. */
+/** Waits until all servers have the same state, so that a read from one server also checks the other servers. */
 export async function untilIdentical({ endpoints }: Servers): Promise<void> {
   const hashOf = async (endpoint: string): Promise<unknown> => {
     const response = await fetch(`http://${endpoint}/v1/status?hash=true`);

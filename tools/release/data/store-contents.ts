@@ -1,4 +1,4 @@
-// Reads a store in the form in which an archive describes it. Keys and values are in Base64.
+// Reads the contents of a store in the format that an archive uses to describe them. Keys and values are in Base64.
 import type { Client } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
 
@@ -7,7 +7,7 @@ import type { Servers } from './servers.ts';
 type Key = [key: string, value: string, createRevision: number, modRevision: number, version: number];
 type Change = [type: string, key: string, modRevision: number];
 
-/** What a store and its backups hold. The first release had neither users nor leases. */
+/** The contents that both a store and its backups hold. The first release had neither users nor leases. */
 export interface Contents {
   readonly keys: Key[];
   /** The lease of each key that has one. */
@@ -16,12 +16,12 @@ export interface Contents {
   readonly access?: { readonly admin: { user: string; password: string }; readonly token: string };
 }
 
-/** What a store holds beyond its backups. */
+/** The contents of a store, including the parts that its backups do not hold. */
 export interface StoreContents extends Contents {
   readonly clusterId: string;
   /** The peer port of the first node, if it was not the default of `withServers`. */
   readonly firstPeerPort?: number;
-  /** The keys at the revision `past`, and the changes from there to the revision `last`. */
+  /** The keys at the revision `past`, and the changes from that revision to the revision `last`. */
   readonly history?: { past: number; last: number; keys: Key[]; changes: Change[] };
   /** An open session, and the revision of its first write. */
   readonly session?: { id: number; revision: number };

@@ -67,7 +67,10 @@ function flagsIn(help: string): string[] {
   return (help.match(/^Usage: .*|^ {2}--\S+/gm) ?? []).join(' ').match(/--[\w-]+/g) ?? [];
 }
 
-/** Replaces a method while `run` runs. The recorder runs outside Vitest, and so cannot use its spies. */
+/**
+ * Replaces a method while `run` runs. This code runs outside Vitest when a release is recorded, so it cannot use
+ * Vitest's spies.
+ */
 async function withMethod(
   target: object,
   name: string,

@@ -46,7 +46,10 @@ function declarationsOf(source: string): string {
   return source.replace(/^(.*[\\/])src([\\/].+)\.ts$/, '$1dist$2.d.ts');
 }
 
-/** The properties of a type. A union has those of all its variants, and its strings, such as error codes. */
+/**
+ * The properties of a type. For a union, these are the properties of all its variants, and its string literals, such as
+ * error codes.
+ */
 function membersOf(type: ts.Type): string[] {
   if (!type.isUnion())
     return type.getProperties().flatMap((member) => (isPublic(member) ? [member.name] : []));
@@ -55,7 +58,10 @@ function membersOf(type: ts.Type): string[] {
   );
 }
 
-/** Members of the language and of dependencies, such as `length`, are not ours to keep. */
+/**
+ * Members that come from the language or from dependencies, such as `length`, are not part of our compatibility
+ * promise.
+ */
 function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
   const isHidden = (declaration: ts.Declaration): boolean =>
     declaration.getSourceFile().fileName.includes('/node_modules/') ||

@@ -7,7 +7,7 @@ export function formatNames(names: Names): string {
   return `${lines.sort().join('\n')}\n`;
 }
 
-/** The names in a formatted list that `current` lacks. */
+/** The names in a formatted list that are missing from `current`. */
 export function missingNames(list: string, current: Names): string[] {
   return list
     .trimEnd()

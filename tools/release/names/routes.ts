@@ -14,7 +14,10 @@ interface OpenApi {
   readonly components: { schemas: Record<string, Schema> };
 }
 
-/** A stub for every dependency of the APIs, whose routes are only registered here. As a number, it is 1. */
+/**
+ * A stub for every dependency of the APIs, which suffices because their routes are only registered here, and never
+ * called. It converts to the number 1.
+ */
 const stub = new Proxy(() => undefined, {
   get: (_, name): unknown => (name === Symbol.toPrimitive ? () => 1 : stub),
   apply: (): unknown => stub,
@@ -53,7 +56,9 @@ function fieldsOf({ properties = {}, allOf = [], anyOf = [], oneOf = [] }: Schem
   return [...Object.keys(properties), ...[...allOf, ...anyOf, ...oneOf].flatMap(fieldsOf)];
 }
 
-/** Hono and OpenAPI spell path parameters differently, and no client sends their names. */
+/**
+ * Replaces path parameters with `*`. Hono and OpenAPI spell them differently, and their names do not matter to clients.
+ */
 function routeOf(method: string, path: string): string {
   return `route ${method.toUpperCase()} ${path.replaceAll(/:\w+(?:\{.*?\})?|\{\w+\}/g, '*')}`;
 }

@@ -1,4 +1,5 @@
-// Runs bystanders apart from the load's clients, whose decoding would count as the server's delay.
+// Runs the bystanders in a separate process from the load's clients. Otherwise, the time that those clients spend
+// decoding would count as the server's delay.
 import { once } from 'node:events';
 
 import { startBystanders } from './bystander.ts';

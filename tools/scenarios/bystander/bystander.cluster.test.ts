@@ -5,7 +5,7 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const MAIN = fileURLToPath(new URL('main.ts', import.meta.url));
 
-it('bystanders get their answers and keep their locks beside each load', async () => {
+it('bystander clients get their answers and keep their locks while each heavy load runs', async () => {
   const scenario = new TestProcess(process.execPath, ['--import', 'tsx', MAIN, '--short', '--skip-etcd']);
   onTestFinished(async () => void (await scenario.stop()));
   expect(await scenario.exited({ timeoutMs: 500_000 }), scenario.output).toBe(0);

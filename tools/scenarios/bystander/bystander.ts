@@ -9,12 +9,12 @@ import { CONNECT, type Client } from './clients.ts';
 
 export interface BystanderOptions {
   readonly api: Api;
-  /** Whether it shares its connection with the load. */
+  /** Whether the bystander shares its connection with the load. */
   readonly connection: 'same' | 'other';
   readonly ttlMs: number;
-  /** Between two calls of one kind. */
+  /** The pause between two calls of the same kind. */
   readonly pauseMs: number;
-  /** The size of the value that it gets. */
+  /** The size of the value that the bystander reads. */
   readonly valueBytes: number;
 }
 
@@ -23,14 +23,17 @@ export interface Outcome extends BystanderOptions, Calls {
 }
 
 export interface Bystander {
-  /** Forgets the times so far, which are those of a cold server. Failures stay. */
+  /** Discards the times measured so far, because the server was still cold. Failures are kept. */
   begin(): void;
-  /** How often each kind of call has ended since `begin`, at least. */
+  /** The minimum, over all kinds of call, of the number of calls that have completed since `begin`. */
   rounds(): number;
   stop(): Promise<Outcome>;
 }
 
-/** Gets a key, puts and watches another, and holds a lock. No kind of call waits for another kind. */
+/**
+ * Starts a bystander, which reads one key, writes and watches another key, and holds a lock. Each kind of call runs in
+ * its own loop, and does not wait for the other kinds.
+ */
 export async function startBystander(client: Client, options: BystanderOptions): Promise<Bystander> {
   const prefix = `bystander/${options.api}/${options.connection}`;
   const value = 'x'.repeat(options.valueBytes);
@@ -58,7 +61,7 @@ export async function startBystander(client: Client, options: BystanderOptions):
 
   let isStopped = false;
   const running = loops.map(async (loop, position) => {
-    // Spread over the pause, the calls notice shorter stalls.
+    // Stagger the loops over the pause, so that shorter stalls are noticed.
     await delay((options.pauseMs * position) / loops.length);
     while (!isStopped) {
       await record(calls, loop.kind, loop.call);
@@ -74,7 +77,7 @@ export async function startBystander(client: Client, options: BystanderOptions):
     rounds: () => Math.min(...loops.map(({ rounds }) => rounds)),
     async stop() {
       let keptLock = false;
-      // The renewals go on meanwhile.
+      // The lock is still being renewed during this check.
       await record(calls, 'lock', async () => (keptLock = await lock.isHeld()));
       isStopped = true;
       await Promise.all(running);

@@ -1,4 +1,5 @@
-// The bystanders use the shared clients, except for gRPC: there they use the library etcd3, as an application would.
+// The bystanders use the shared clients, except for gRPC, for which they use the library etcd3, as an application
+// would.
 import { randomUUID } from 'node:crypto';
 import { on } from 'node:events';
 import type { Duplex } from 'node:stream';
@@ -9,7 +10,7 @@ import { Etcd3, type IOptions } from 'etcd3';
 import type { Api, Client as FullClient, Connect, Lock, Target, Watcher } from '../clients/client.ts';
 import { CONNECT as SHARED } from '../clients/connect.ts';
 
-/** The operations of loads and bystanders, which give up no lock and end no watch. */
+/** The operations that loads and bystanders need. They never release a lock or end a watch. */
 export interface Client extends Omit<FullClient, 'grant' | 'lock' | 'watch'> {
   lock(name: string, ttlMs: number): Promise<Omit<Lock, 'release'>>;
   watch(key: string, watcher: Watcher): Promise<unknown>;
@@ -17,7 +18,10 @@ export interface Client extends Omit<FullClient, 'grant' | 'lock' | 'watch'> {
 
 export const CONNECT: Readonly<Record<Api, Connect<Client>>> = { ...SHARED, grpc: connectEtcd3 };
 
-/** The other APIs answer the requests of a connection in order, so their clients open one for each concurrent call. */
+/**
+ * The APIs that multiplex calls on one connection. The other APIs answer the requests of a connection in order, so
+ * their clients open a connection for each concurrent call.
+ */
 export const MULTIPLEXED: readonly Api[] = ['native', 'grpc'];
 
 const ONE_ATTEMPT = { execute: async (call: () => unknown) => await call() };
@@ -29,7 +33,8 @@ function connectEtcd3({ host, port }: Target): Client {
     grpcOptions: {
       'grpc.max_receive_message_length': -1,
       'grpc.enable_http_proxy': 0,
-      // Channels share a connection if their options are equal. Those of one client must, and no others.
+      // gRPC channels share a connection if their options are equal. This unique value makes only the channels of one
+      // client share a connection.
       'grpc.primary_user_agent': randomUUID(),
     },
   } as unknown as IOptions);

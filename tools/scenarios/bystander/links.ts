@@ -11,10 +11,13 @@ import type { Target } from '../clients/client.ts';
 const QUEUE_MS = 100;
 const BYTES_PER_MS_AND_MBIT = 125;
 const REMOTE = '127.0.0.2';
-/** Linux takes this for 127.0.0.1 without consulting the routes, so a client that reconnects stays off the shaped link. */
+/**
+ * Linux treats this address as 127.0.0.1 without consulting the routes, so a client that uses it stays off the shaped
+ * link even when it reconnects.
+ */
 export const UNSHAPED_HOST = '0.0.0.0';
 
-/** A way to the server on which its answers are slow. */
+/** A route to the server on which the server's answers are slowed down. */
 export interface Link {
   readonly target: Target;
   close(): void;
@@ -43,7 +46,10 @@ export function shapedLink(target: Target, mbit: number): Link {
   };
 }
 
-/** A proxy, which needs no privileges. It limits each connection by itself, as long as `isSlow` says so. */
+/**
+ * A link through a proxy, which needs no privileges. It limits the rate of each connection separately, as long as
+ * `isSlow` returns true.
+ */
 export async function proxiedLink(target: Target, mbit: number, isSlow: () => boolean): Promise<Link> {
   async function* throttle(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const chunk of chunks) {
@@ -55,7 +61,7 @@ export async function proxiedLink(target: Target, mbit: number, isSlow: () => bo
   const forward = async (port: number): Promise<number> => {
     const proxy = createServer({ noDelay: true }, (client) => {
       const server = connect({ host: '127.0.0.1', port, noDelay: true });
-      // The client reports a broken connection.
+      // Errors are ignored here, because the client reports a broken connection.
       void Promise.allSettled([pipeline(client, server), pipeline(server, throttle, client)]);
     });
     proxies.push(proxy);

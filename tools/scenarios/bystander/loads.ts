@@ -10,19 +10,19 @@ export interface LoadContext {
   readonly call: (kind: string, call: () => Promise<unknown>) => Promise<void>;
 }
 
-/** `count` puts. The function returns the key and the size of the value of each. */
+/** Describes `count` puts. The function returns the key and the value size of each put. */
 export type Puts = readonly [count: number, put: (index: number) => readonly [string, number]];
 
 export interface Load {
   /** The APIs of each run, unless `--api` names others. */
   readonly runs: readonly (readonly Api[])[];
-  /** The APIs that have its operations. Default: all. */
+  /** The APIs that support the load's operations. Default: all. */
   readonly apis?: readonly Api[];
   readonly nodes?: number;
   readonly flags?: readonly string[];
-  /** Default: one for each API of the run. */
+  /** The number of clients. Default: one for each API of the run. */
   readonly clients?: number;
-  /** The rate of the link that its clients share. */
+  /** The rate of the link that the load's clients share, in Mbit/s. */
   readonly mbit?: number;
   /** The size of the value that bystanders on other connections get. */
   readonly valueBytes?: number;
@@ -32,7 +32,7 @@ export interface Load {
   readonly run: (context: LoadContext) => Promise<unknown>;
 }
 
-/** gRPC runs alone, as it does with etcd. The others share a run to save time. */
+/** gRPC gets a run of its own, as it does with etcd. The other APIs share a run to save time. */
 const GRPC_AND_OTHERS: Api[][] = [['grpc'], APIS.filter((api) => api !== 'grpc')];
 
 export const LOADS: Record<string, Load> = {
@@ -45,7 +45,7 @@ export const LOADS: Record<string, Load> = {
 
 export const SHORT_LOADS: Record<string, Load> = {
   lists: { ...lists(10, 2500), mbit: 20, runs: [['grpc']] },
-  // These share a server, whose start takes longer than they do.
+  // These loads share a server, because starting a server takes longer than running them.
   others: { ...inTurn(lists(1, 600), watches(50, 2000), compaction(500), defrag(100)), runs: [APIS] },
 };
 

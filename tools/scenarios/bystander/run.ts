@@ -21,9 +21,15 @@ import { startStore, type StoreOptions } from './store.ts';
 
 const FULL = { ttlMs: 5000, pauseMs: 200, timeoutMs: undefined, warmUpMs: 500, startOthers: forkBystanders };
 const SHORT = { ttlMs: 10_000, pauseMs: 500, timeoutMs: 60_000, warmUpMs: 0, startOthers: startBystanders };
-/** The short form's link is slow for longer than the 7 s after which a call of the etcd API times out. */
+/**
+ * In a short run, the link stays slow for at least this long, which exceeds the 7 s after which a call of the etcd API
+ * times out.
+ */
 const MIN_SLOW_MS = 8000;
-/** A bystander that waits for the end of the lists has fewer: one call before them, and one with their last bytes. */
+/**
+ * The minimum number of calls of each kind. A bystander that is blocked until the lists end completes only two: one
+ * before the lists, and one together with their last bytes.
+ */
 const MIN_ROUNDS = 3;
 
 export interface Result {

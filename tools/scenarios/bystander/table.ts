@@ -1,7 +1,7 @@
 import type { Calls } from './calls.ts';
 import type { Result } from './run.ts';
 
-/** The goal for a bystander's slowest call, as a multiple of that with etcd. */
+/** The goal for a bystander's slowest call, as a multiple of the slowest call with etcd. */
 const MAX_RATIO = 2;
 
 export function hasPassed({ load, bystanders }: Result): boolean {
@@ -11,7 +11,7 @@ export function hasPassed({ load, bystanders }: Result): boolean {
   );
 }
 
-/** An API that etcd lacks is compared with its gRPC. */
+/** Formats the results as a table. An API that etcd lacks is compared with etcd's gRPC API. */
 export function table(title: string, { load, bystanders }: Result, etcd?: Result): string {
   return [
     title,

@@ -59,7 +59,7 @@ export interface Lease {
 /** Revisions are numbered as the client's API numbers them. */
 export interface Client {
   get(key: string): Promise<string | undefined>;
-  /** Returns the revision. */
+  /** Returns the revision of the write. */
   put(key: string, value: string): Promise<number>;
   /** Reads all keys with their values, and returns their number. */
   list(prefix: string): Promise<number>;
@@ -71,13 +71,13 @@ export interface Client {
   deleteRange(prefix: string): Promise<unknown>;
   compact(revision: number): Promise<unknown>;
   defragment?(): Promise<unknown>;
-  /** Leaves without ending its watches first. */
+  /** Disconnects without ending the client's watches first. */
   close(): unknown;
 }
 
 export type Connect<Connected = Client> = (target: Target, login?: Login) => Connected | Promise<Connected>;
 
-/** With a login, each request carries it. */
+/** If a login is given, it is sent with each request. */
 export function httpTo({ host, port, passesOn }: Target, login?: Login): HttpClient {
   return new HttpClient(`${host}:${port}`, {
     ...(passesOn && { 'seaworthy-pass-on': 'true' }),

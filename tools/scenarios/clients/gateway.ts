@@ -10,7 +10,7 @@ interface Answer {
   readonly ID: string;
   readonly key: string;
   readonly token: string;
-  /** Of a stream, which reports its errors in the body. */
+  /** One result of a streaming call. A stream reports its errors in the response body. */
   readonly result?: { readonly canceled?: boolean; readonly events?: readonly { kv: Entry }[] };
 }
 

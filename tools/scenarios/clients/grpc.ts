@@ -1,4 +1,5 @@
-// Uses no gRPC library, whose memory the leak test would measure as that of the client's process.
+// This client uses no gRPC library, because the leak test would count the library's memory as part of the client's
+// process.
 import { once } from 'node:events';
 
 import {

@@ -1,6 +1,6 @@
 import { httpTo, type Connect, type Lease } from './client.ts';
 
-/** The fields that are read from responses. The line protocol has the same. */
+/** The fields that are read from responses. Responses of the line protocol have the same fields. */
 export interface Answer<Next> {
   readonly value?: string;
   readonly revision: number;

@@ -59,7 +59,10 @@ export const connectLines: Connect = ({ linePort, pipelines = false }, login) =>
   };
 };
 
-/** Reads a connection's changes until it ends, and gives each to the watcher that the returned map has for its key. */
+/**
+ * Reads a connection's changes until the connection ends. Each change is passed to the watcher that is registered for
+ * its key in the returned map.
+ */
 function dispatchChanges(connection: LineClient): Map<string, Watcher> {
   const watchers = new Map<string, Watcher>();
   const read = async (): Promise<never> => {

@@ -29,7 +29,7 @@ export const connectNative: Connect = async ({ host, port, checkout, library, li
     async watch(key, { since, onValue, onError }) {
       const ended = new AbortController();
       const watch = kv.watch({ key, since, signal: ended.signal });
-      // A watch from a given revision misses nothing, so it needs no request to begin.
+      // A watch from a given revision cannot miss a change, so there is no need to wait until it has begun.
       if (since === undefined) await watch.ready();
       const read = async (): Promise<never> => {
         for await (const { text } of watch) onValue(text);

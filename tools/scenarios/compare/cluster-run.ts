@@ -1,5 +1,5 @@
-// A generated run on three nodes, with users, streams, elections and restarts. Its transcript names no node and no time,
-// so two stores that behave alike write the same one for a seed.
+// A generated run on three nodes, with users, streams, elections and restarts. Its transcript contains no node names
+// and no times, so two stores that behave alike produce the same transcript for the same seed.
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 
@@ -88,7 +88,10 @@ export class ClusterRun {
     return [user, key, written, await outcomeOf(this.#connect(user).get(key).string())];
   }
 
-  /** Pairs requests and `created` answers by their order, as clients do, and tells which key each watch then delivers. */
+  /**
+   * Matches watch requests with their `created` answers by order, as clients do, and returns the key that each watch
+   * then delivers.
+   */
   async #watchMany(): Promise<unknown> {
     const user = this.#random.pick(USERS);
     const keys = Array.from({ length: 6 }, (_, at) => `${this.#random.pick(PREFIXES)}${at}`);
@@ -109,7 +112,7 @@ export class ClusterRun {
     return [user, keys, delivered, stream.failure];
   }
 
-  /** A watch and a stream of renewals on a follower outlast the leader. */
+  /** Checks that a watch and a stream of lease renewals on a follower survive the death of the leader. */
   async #killLeader(): Promise<unknown> {
     const leader = await this.#cluster.leader();
     const client = this.#connect('root', (leader + 1 + this.#random.below(2)) % 3);
@@ -140,7 +143,10 @@ export class ClusterRun {
     await withDeadline('a node to exit', once(child, 'exit'));
   }
 
-  /** Resolves, once all nodes are healthy, with the node's first answer to a local read without a login. */
+  /**
+   * Restarts a node. Once all nodes are healthy, it resolves with the node's first answer to a local read without a
+   * login.
+   */
   async #start(node: number): Promise<unknown> {
     const { endpoints } = this.#cluster;
     this.#cluster.restart(node);
@@ -159,7 +165,7 @@ export class ClusterRun {
   }
 }
 
-/** The messages of a stream, and why it has failed. */
+/** Records the messages of a stream, and the reason if the stream fails. */
 class Recorded<Request, Response> {
   readonly #stream: IDuplexStream<Request, Response>;
   readonly #messages: Response[] = [];

@@ -1,11 +1,11 @@
 const NAMES = ['a', 'a/1', 'a/2', 'a/3', 'b', 'b/1', 'c', '\0', 'ÿ', 'z'];
 const ENDS = ['\0', 'a0', 'b', 'b0', 'd', 'a', 'zz'];
-/** Some have more digits than a number of JavaScript holds. */
+/** Some of these ids have more digits than a JavaScript number can hold exactly. */
 const LEASES = ['1', '2', '3', '4', '9007199254740993', '7587875555127001862'];
 
 const base64 = (text) => Buffer.from(text).toString('base64');
 
-/** Requests of etcd's JSON gateway, made by chance, the same for the same seed. */
+/** Generates random requests for etcd's JSON gateway. The same seed gives the same requests. */
 export class Requests {
   #state;
   #revision = 1;
@@ -15,7 +15,7 @@ export class Requests {
     this.#state = seed * 2_654_435_761;
   }
 
-  /** A number from 0 up to `most`, which is not among them (mulberry32). */
+  /** A random number from 0 up to, but not including, `most` (mulberry32). */
   #below(most) {
     this.#state = (this.#state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
@@ -31,12 +31,12 @@ export class Requests {
     return this.#below(1) < chance;
   }
 
-  /** Takes a field with some chance only. */
+  /** Includes the fields only with the probability `chance`. */
   #maybe(chance, fields) {
     return this.#is(chance) ? fields() : {};
   }
 
-  /** An answer tells how far the store is. */
+  /** Records the store's current revision from an answer. */
   saw({ header }) {
     this.#revision = Math.max(this.#revision, Number(header?.revision ?? 0));
   }
@@ -86,7 +86,7 @@ export class Requests {
     };
   }
 
-  /** A change that all watches hear of: a key that is new, and is deleted in the next revision. */
+  /** The final change, which all watches receive: a new key is put, and deleted again in the next revision. */
   end() {
     const body = { key: base64('the end') };
     return [
@@ -142,7 +142,8 @@ export class Requests {
 
   #delete(isInner = false) {
     const keys = this.#keys();
-    // What etcd deletes without an end it may put again in the same transaction, and this store may not.
+    // Avoid a known difference: after deleting a range without an end, etcd allows a put to that range in the same
+    // transaction, but this store does not.
     if (isInner && keys.range_end === base64('\0')) delete keys.range_end;
     return { ...keys, ...this.#maybe(0.4, () => ({ prev_kv: true })) };
   }

@@ -4,7 +4,7 @@ import { withDeadline } from '@seaworthy/test-support';
 export class Watch {
   #lines;
 
-  /** Resolves once it has begun. */
+  /** Resolves once the watch has begun. */
   static async open(endpoint, body) {
     const response = await fetch(`http://${endpoint}/v3/watch`, {
       method: 'POST',
@@ -19,7 +19,10 @@ export class Watch {
     this.#lines = lines;
   }
 
-  /** All events up to that of a key, however they were put together; or how it ended before. */
+  /**
+   * Returns all events up to the event for `key`, no matter how they were grouped into responses. If the watch ends
+   * earlier, it returns how the watch ended.
+   */
   untilEnd(key) {
     return withDeadline(`the event of the key ${key}`, this.#readTo(key));
   }

@@ -10,21 +10,27 @@ import { PROBED, ProbedProcess } from './probed-process.ts';
 import { ROOT, VISITOR } from './users.ts';
 import { LONG_KEY } from './worker.ts';
 
-/** What may grow up to a limit gets a low one, so that the first part of the load reaches it. */
+/**
+ * Everything that may grow up to a limit gets a low limit, so that the limit is reached during the first part of the
+ * load.
+ */
 const FLAGS = {
   '--max-log-memory-bytes': MIB,
   '--snapshot-every-entries': 5_000,
   '--history-bytes': 16 * MIB,
-  // A collection or a busy machine must not start an election.
+  // A garbage collection or a busy machine must not cause an election.
   '--election-timeout-ms': 2_000,
   '--log-level': 'error',
 };
 /** The capacity of a node's cache of watch pages. */
 export const WATCH_CACHE_BYTES = 8 * MIB;
-/** The memory of the load's few keys, once a node has freed their history in the background. */
+/** An upper bound on the memory of the load's few keys, once a node has freed their history in the background. */
 const MAX_STORE_BYTES = 2 * MIB;
 const LARGE_BYTES = MIB / 8;
-/** Of the client library. A watch that reconnected on a busy machine could find its revision compacted. */
+/**
+ * The timeout of the client library. It is long, because a watch that reconnected on a busy machine could find its
+ * revision compacted.
+ */
 const TIMEOUT_MS = 30_000;
 
 /** Three servers with access control, and the steps that bring them into the same state after any load. */
@@ -65,7 +71,7 @@ export class Cluster {
     return cluster;
   }
 
-  /** Drops what the store keeps on purpose for minutes: the history, and the logins through etcd's API. */
+  /** Drops the data that the store deliberately keeps for minutes: the history, and the logins through etcd's API. */
   async compact(): Promise<void> {
     await this.#setVisitor();
     const leases = () => this.#call<{ leases: unknown[] }>('GET', '/v1/leases');
@@ -74,15 +80,15 @@ export class Cluster {
   }
 
   /**
-   * Empties the caches of watch pages, which would take a long load to fill. Large changes evict all pages, and leave
-   * with their own watch.
+   * Empties the caches of watch pages, since only a long load would fill them to their limit. A series of large changes
+   * evicts all other pages, and the pages of those changes are freed when their watch is closed.
    */
   async evictWatchPages(): Promise<void> {
     const clients = await Promise.all(this.targets.map(async (target) => connectGrpc(target, ROOT)));
     const listeners = clients.map(() => (): void => undefined);
     for (const [at, client] of clients.entries())
       await client.watch('large', { onValue: () => listeners[at]?.(), onError: () => undefined });
-    // A page counts with its encoding for gRPC.
+    // Each change counts twice, because the size of a page includes its gRPC encoding.
     for (let bytes = 0; bytes <= WATCH_CACHE_BYTES; bytes += 2 * LARGE_BYTES) {
       const changes = clients.map((_, at) => new Promise<void>((resolve) => (listeners[at] = resolve)));
       await this.#call('PUT', '/v1/kv/large', { value: 'x'.repeat(LARGE_BYTES) });

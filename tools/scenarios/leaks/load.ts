@@ -1,4 +1,5 @@
-// The client's process of the leak test. It runs as many rounds as its parent asks for, and keeps its clients in between.
+// The client process of the leak test. It runs as many rounds as its parent asks for, and keeps its clients connected
+// between those requests.
 import { withDeadline } from '@seaworthy/test-support';
 
 import type { Api, Target } from '../clients/client.ts';
@@ -10,14 +11,14 @@ export interface LoadPlan {
   readonly targets: readonly Target[];
 }
 
-/** The load ends when either is reached. */
+/** The load ends when either limit is reached. */
 export interface LoadOrder {
   readonly rounds?: number;
   readonly ms?: number;
 }
 
 export interface LoadResult {
-  /** Through each API. */
+  /** The number of rounds that were run through each API. */
   readonly rounds: number;
   readonly failures: number;
   readonly firstFailure: string | null;

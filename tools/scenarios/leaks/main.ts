@@ -1,5 +1,5 @@
-// The leak test: a cluster and a client must keep no more after 10 N rounds of a mixed load than after N.
-// See docs/internals/memory.md.
+// The leak test: a cluster and a client must retain no more resources after 10 N rounds of a mixed load than after N
+// rounds. See docs/internals/memory.md.
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -17,9 +17,12 @@ import { leaksOf, lineOf, type Measured } from './verdict.ts';
 
 const REPOSITORY = fileURLToPath(new URL('../../../', import.meta.url));
 const LOAD = fileURLToPath(new URL('load.ts', import.meta.url));
-/** A busy machine may fail some rounds, but a load that mostly fails shows nothing. */
+/** Some rounds may fail on a busy machine, but a load that mostly fails proves nothing. */
 const MAX_FAILED_SHARE = 0.05;
-/** For how long a process that is above a limit is measured again. A leak stays, while a closing connection does not. */
+/**
+ * For how long a process that exceeds a limit is measured again. A leak persists, whereas the resources of a closing
+ * connection are soon freed.
+ */
 const SETTLE_MS = 20_000;
 
 const { values: flags } = parseArgs({
@@ -87,7 +90,10 @@ async function runLoad(client: ProbedProcess, order: LoadOrder): Promise<number>
   return rounds;
 }
 
-/** What each process keeps without its history and its watch pages, and what those pages took. */
+/**
+ * Measures the resources that each process retains without its history and its watch pages, and the memory that those
+ * pages used.
+ */
 async function measure(
   cluster: Cluster,
   processes: readonly ProbedProcess[],

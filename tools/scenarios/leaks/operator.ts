@@ -5,7 +5,7 @@ import WebSocket from 'ws';
 import { basic, httpTo, type Target } from '../clients/client.ts';
 import { ROOT } from './users.ts';
 
-/** What monitoring, the console and administrators ask of a node. */
+/** Sends a node the requests that monitoring, the console and administrators send. */
 export async function operatorRound(target: Target): Promise<void> {
   const authorization = basic(ROOT);
   const http = httpTo(target, ROOT);

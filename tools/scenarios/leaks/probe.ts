@@ -1,13 +1,14 @@
-// Preloaded into each process of the leak test, with `--expose-gc`. It tells the parent what the process keeps.
+// This module is preloaded into each process of the leak test, with `--expose-gc`. It reports the resources that the
+// process retains to the parent.
 import { existsSync, readdirSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { getHeapSpaceStatistics, writeHeapSnapshot } from 'node:v8';
 
-/** What a process keeps after a full collection. */
+/** The resources that a process retains after a full garbage collection. */
 export interface Usage {
   /** Bytes of objects. */
   readonly heap: number;
-  /** Bytes of buffers. The store's mapped pages are not among them, so `Cluster` checks those. */
+  /** The bytes of buffers. They exclude the store's mapped pages, which `Cluster` checks separately. */
   readonly buffers: number;
   readonly timers: number;
   /** Sockets and open files. */
@@ -19,21 +20,21 @@ export interface ProbeOrder {
   readonly snapshot?: string | undefined;
 }
 
-/** These hold what V8 has compiled, which grows for as long as it finds something to optimize. */
+/** These heap spaces hold compiled code, which keeps growing as long as V8 finds something to optimize. */
 const CODE_SPACES = /code|trusted/;
 const DESCRIPTORS = '/dev/fd';
 
 process.on('message', ({ probe }: { probe?: ProbeOrder }) => {
   if (probe !== undefined) void measure(probe).then((usage) => process.send?.({ probe: usage }));
 });
-// A parent that was killed cannot end its children.
+// Exit when the parent is gone, because a parent that was killed cannot stop its children.
 process.on('disconnect', () => process.exit(1));
 
 async function measure({ snapshot }: ProbeOrder): Promise<Usage> {
-  // V8 frees buffers on another thread, which the next collection waits for.
+  // Collect twice. V8 frees buffers on another thread, and the second collection waits for that to finish.
   for (let round = 0; round < 2; round++) {
     await setImmediate();
-    // An ordinary collection leaves V8's own caches, which shrink with time and would hide a leak.
+    // An ordinary collection leaves V8's own caches in place. They shrink over time, which would hide a leak.
     (gc as (options: object) => void)({ type: 'major', execution: 'sync', flavor: 'last-resort' });
   }
   const spaces = getHeapSpaceStatistics().filter(({ space_name }) => !CODE_SPACES.test(space_name));

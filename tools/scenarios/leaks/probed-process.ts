@@ -10,7 +10,10 @@ import type { ProbeOrder, Usage } from './probe.ts';
 const PROBE = new URL('probe.ts', import.meta.url).href;
 const DOCKERFILE = new URL('../../../docker/Dockerfile', import.meta.url);
 
-/** The Node.js of the image: this one if it has the same major version, or else one from npm. */
+/**
+ * Finds the Node.js version that the Docker image uses. It is the running Node.js if that has the same major version,
+ * and otherwise a build from npm.
+ */
 export function nodeOfImage(): { readonly program: string; readonly version: string } {
   const major = /^ARG BASE_IMAGE=node:(\d+)/m.exec(readFileSync(DOCKERFILE, 'utf8'))?.[1];
   if (major === undefined) throw new Error('expected the Dockerfile to name its version of Node.js');
@@ -20,7 +23,8 @@ export function nodeOfImage(): { readonly program: string; readonly version: str
 
 /** How to start a program with the probe in it. */
 export const PROBED: { readonly nodeFlags: readonly string[]; readonly stdio: StdioOptions } = {
-  // What V8 records for its optimizing compilers grows by a megabyte during a short load, and dropped code would hide a leak.
+  // These flags keep V8's own memory steady. The data that V8 records for its optimizing compilers would grow by a
+  // megabyte during a short load, and discarding unused bytecode would hide a leak.
   nodeFlags: [
     '--expose-gc',
     '--max-opt=1',
@@ -53,7 +57,7 @@ export class ProbedProcess {
     return withDeadline(`the probe of ${this.name}`, this.ask<Usage>('probe', order));
   }
 
-  /** Sends `{ [topic]: order }`, and returns that member of the reply. */
+  /** Sends `{ [topic]: order }`, and returns the property `topic` of the reply. */
   ask<Reply>(topic: string, order: object): Promise<Reply> {
     const child = this.#child;
     const reply = new Promise<Reply>((resolve) =>

@@ -1,6 +1,6 @@
 import type { Login } from '../clients/client.ts';
 
-/** Of the clients that stay. */
+/** The login of the clients that stay connected. */
 export const ROOT: Login = { user: 'root', password: 'password of root' };
-/** Of the clients that come and go. */
+/** The login of the clients that connect only briefly. */
 export const VISITOR: Login = { user: 'visitor', password: 'password of visitor' };

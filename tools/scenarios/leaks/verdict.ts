@@ -3,10 +3,16 @@ import { MIB } from '@seaworthy/test-support';
 import { WATCH_CACHE_BYTES } from './cluster.ts';
 import type { Usage } from './probe.ts';
 
-/** What a process may gain between the two measurements, however long the load is. Idle connections come and go. */
+/**
+ * How much a process may grow between the two measurements, however long the load is. Some growth is allowed because
+ * idle connections come and go.
+ */
 const ALLOWED: Usage = { heap: MIB, buffers: MIB, timers: 12, descriptors: 30 };
 const KINDS = Object.keys(ALLOWED) as (keyof Usage)[];
-/** What evicting the watch pages may free: their capacity, and some for the log in memory and for estimates. */
+/**
+ * The most memory that evicting the watch pages may free: the capacity of their cache, plus a margin for the in-memory
+ * log and for inexact size estimates.
+ */
 const ALLOWED_CACHED_BYTES = 1.25 * WATCH_CACHE_BYTES;
 
 export interface Measured {

@@ -6,16 +6,24 @@ import type { Api, Client, Target, Unwatch } from '../clients/client.ts';
 import { CONNECT } from '../clients/connect.ts';
 import { ROOT, VISITOR } from './users.ts';
 
-/** Reading this key uses up Node's buffer pool, so that a view which is kept has a slab to itself. */
+/**
+ * Reading this key uses up the current slab of Node's buffer pool. A leaked view of a small buffer then keeps a whole
+ * slab of its own alive, which makes the leak visible.
+ */
 export const LONG_KEY = 'long';
-/** Below and above the lengths at which V8, Node and the server allocate in other ways. */
+/**
+ * These lengths lie below and above the thresholds at which V8, Node and the server change how they allocate memory.
+ */
 const VALUE_BYTES = [0, 10, 100, 1_000, 5_000];
-/** The puts, and the gets, that a round has in flight at once. Over HTTP/1.1, each of them needs a connection. */
+/**
+ * The number of puts, and of gets, that a round has in flight at once. Over HTTP/1.1, each request needs its own
+ * connection.
+ */
 const BURST: Readonly<Record<Api, number>> = { native: 60, http: 2, grpc: 12, gateway: 2, lines: 24 };
 /** Longer than any pause of a busy machine. */
 const TTL_MS = 30_000;
 
-/** The load notices a watch that fails, since it waits for the changes. */
+/** Errors can be ignored, because the load waits for the changes, and so notices a watch that has failed. */
 const onError = (): void => undefined;
 
 /** A client that stays connected, with a watch that stays open, and runs rounds of the mixed load through one API. */

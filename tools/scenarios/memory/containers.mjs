@@ -9,7 +9,10 @@ import { ContainerCluster, docker, NODES, PEERS } from '../container-cluster.mjs
 
 /** Servers in containers that have a memory limit and no swap. */
 export class Containers extends ContainerCluster {
-  /** The most resident memory that a server had, in bytes. It includes the code of Node.js, which the container may not be charged for. */
+  /**
+   * The highest resident memory of any server, in bytes. It includes the code of Node.js, which may not count towards
+   * the container's limit.
+   */
   peakBytes = 0;
   /** The nodes that were ever started. */
   launched = new Set();
@@ -40,13 +43,13 @@ export class Containers extends ContainerCluster {
     this.launched.add(node);
   }
 
-  /** Kills servers, none of which may have ended before, and keeps their data. */
+  /** Kills the servers, and keeps their data. Fails if any of them has already exited. */
   async kill(nodes) {
     for (const node of nodes) await this.measure(node);
     await this.discard(nodes);
   }
 
-  /** Fails if the server has ended, and notes the most memory that it had. */
+  /** Records the server's peak memory. Fails if the server has exited. */
   async measure(node) {
     assert.equal(await this.stateOf(node), 'running', `${node} has ended`);
     const status = await docker('exec', this.container(node), 'cat', '/proc/1/status');
@@ -81,9 +84,10 @@ export class Containers extends ContainerCluster {
     return Number(new RegExp(`^seaworthy_${name} (\\S+)`, 'm').exec(body)?.[1]);
   }
 
-  /** Not by `fetch`, which may never settle when Docker's proxy closes a connection at once. */
+  /** Avoids `fetch`, which may never settle if Docker's proxy closes a connection immediately. */
   async request(node, path, method = 'GET', body = '') {
-    // The limit is on silence, since eight lists of a million keys are 600 MB of JSON.
+    // The timeout applies to silence, not to the whole request, because eight lists of a million keys amount to 600 MB
+    // of JSON.
     const sent = request(`http://${this.endpointOf(node)}${path}`, { method, agent: false, timeout: 30_000 });
     sent.on('timeout', () =>
       sent.destroy(new Error(`${node} has sent nothing for 30 s in answer to ${path}`)),

@@ -5,12 +5,12 @@ import { inBatches, MIB, until } from '@seaworthy/test-support';
 
 import { EtcdClient } from './etcd-client.mjs';
 
-/** As in etcd, a transaction has no more. */
+/** The maximum number of operations in a transaction, as in etcd. */
 const MOST_OPERATIONS = 128;
 
 export const keyOf = (number) => `k${number.toString(36).padStart(6, '0')}`;
 
-/** Lets `work` use a gRPC connection of its own to a node. */
+/** Gives `work` its own gRPC connection to a node. */
 export async function withGrpc(cluster, node, work) {
   const client = new EtcdClient(cluster.endpointOf(node));
   try {
@@ -20,7 +20,10 @@ export async function withGrpc(cluster, node, work) {
   }
 }
 
-/** Writes the keys from `from` to before `to` in large transactions, and waits until n1 has applied them. */
+/**
+ * Writes the keys numbered `from` up to, but not including, `to` in large transactions, and waits until n1 has applied
+ * them.
+ */
 export function fill(cluster, { from, to, valueBytes }) {
   const value = randomBytes(valueBytes);
   const size = Math.min(MOST_OPERATIONS, Math.ceil(MIB / 2 / valueBytes));
@@ -32,7 +35,10 @@ export function fill(cluster, { from, to, valueBytes }) {
   });
 }
 
-/** Fills a share of the quota. It takes steps, since only the server knows what it charges for a key. */
+/**
+ * Fills a fraction of the quota. It works in several steps, because only the server knows how much of the quota a key
+ * uses.
+ */
 export async function fillQuota(cluster, share, valueBytes) {
   const quota = await until('a quota', () => cluster.metric('n1', 'quota_bytes'), {
     accept: (bytes) => bytes > 0,

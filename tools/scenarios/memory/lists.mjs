@@ -7,7 +7,10 @@ import { fill, withGrpc } from './fill.mjs';
 const LISTS = 10;
 const VALUE_BYTES = 4096;
 
-/** Together the answers are as large as the memory of the node, which has to serve them all. */
+/**
+ * Lists all keys several times at once. Together, the answers are as large as the node's memory, and the node must
+ * still serve all of them.
+ */
 export async function lists({ cluster, say, mebibytes }) {
   const keys = Math.floor((mebibytes * MIB) / LISTS / VALUE_BYTES);
   await fill(cluster, { from: 0, to: keys, valueBytes: VALUE_BYTES });

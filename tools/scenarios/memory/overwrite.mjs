@@ -8,11 +8,14 @@ import { NODES } from '../container-cluster.mjs';
 import { EtcdClient } from './etcd-client.mjs';
 import { keyOf } from './fill.mjs';
 
-/** The most that a client has in flight. */
+/** The maximum number of puts and of bytes that a client has in flight. */
 const IN_FLIGHT = { native: { puts: 4096, bytes: 32 * MIB }, grpc: { puts: 128, bytes: 16 * MIB } };
 const PAUSE_AFTER_ERROR_MS = 50;
 
-/** Overwrites random keys, by the native client and by gRPC at each node. Returns a function that stops it and returns the totals. */
+/**
+ * Overwrites random keys, through the native client and through gRPC on each node. Returns a function that stops the
+ * writes and returns the totals.
+ */
 export function startOverwriting(cluster, keys, valueBytes) {
   const value = randomBytes(valueBytes);
   const endpoints = NODES.map((node) => cluster.endpointOf(node));

@@ -10,14 +10,20 @@ import { startOverwriting } from './overwrite.mjs';
 
 const QUOTA_SHARE = 0.95;
 const LEAST_MS = 10_000;
-/** The writes end after this long, even if the join or the backup has not. */
+/**
+ * The writes end after a time limit, even if the join or the backup has not finished. The limit grows with the quota,
+ * and is at least this long.
+ */
 const LEAST_LOAD_MS = 35_000;
 const LOAD_MS_PER_MIB = 150;
 const MOST_MS = 900_000;
 const POLL_MS = 2000;
 const JOINER = 'n4';
 
-/** Overwrites a nearly full store as fast as it allows, during a join and a backup, and then restarts all nodes. */
+/**
+ * Overwrites a nearly full store as fast as possible while a node joins and a backup is taken, and then restarts all
+ * nodes.
+ */
 export async function saturate(place, valueBytes) {
   const { cluster, say } = place;
   const { keys, used, quota } = await fillQuota(cluster, QUOTA_SHARE, valueBytes);
@@ -34,7 +40,8 @@ export async function saturate(place, valueBytes) {
       backUp(place, keys, over.signal),
       pause(LEAST_MS),
     ]);
-    // A node that shares its cores with the others and their clients may never gain on the log.
+    // The writes need a time limit, because a node that shares its cores with the other nodes and their clients may
+    // never catch up with the log.
     const loadMs = Math.max(LEAST_LOAD_MS, (LOAD_MS_PER_MIB * quota) / MIB);
     void pause(loadMs, undefined, { signal: over.signal })
       .then(stopOnce)

@@ -1,6 +1,6 @@
 import { getActiveResourcesInfo } from 'node:process';
 
-/** Node's names for what keeps a process alive until it is closed. */
+/** Node's names for the resources that keep a process alive until they are closed. */
 const KINDS: Readonly<Record<string, string>> = {
   Timeout: 'timer',
   TCPServerWrap: 'listening socket',
@@ -11,7 +11,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 const POLL_MS = 5;
 
-// Taken at load time, so that polling goes on after a test that has left fake timers installed.
+// Captured at load time, so that polling still works after a test that has left fake timers installed.
 const { setImmediate, setTimeout } = globalThis;
 const now = performance.now.bind(performance);
 
@@ -21,8 +21,9 @@ export function activeResources(): string[] {
 }
 
 /**
- * Waits until no more resources are active than `before`, since sockets and children end some time after they were told to.
- * It cannot use `until`, whose own timers would count.
+ * Waits until no resources are active other than those in `before`. Waiting is needed because sockets and child
+ * processes end some time after they are told to. It cannot use `until`, whose own timers would count as active
+ * resources.
  */
 export async function untilReleased(before: readonly string[], timeoutMs = 10_000): Promise<void> {
   const deadline = now() + timeoutMs;

@@ -9,7 +9,7 @@ export function describeInBrowser(name: string, define: (browser: TestBrowser) =
     const browser = new TestBrowser();
     afterEach(() => expect(browser.takeErrors(), 'errors in the console').toEqual([]));
     define(browser);
-    // Hooks run in reverse, so the browser leaves before its servers stop.
+    // `afterAll` hooks run in reverse order, so the browser closes before the servers stop.
     afterAll(() => browser.close());
   });
 }

@@ -4,7 +4,7 @@ import { freeBasePort, freePorts } from './free-ports.ts';
 import { moduleOf, NODE_FLAGS } from './program-args.ts';
 import { TestProcess } from './test-process.ts';
 
-it('hands out no recent port again', async () => {
+it('a port that was handed out recently is not handed out again', async () => {
   const base = await freeBasePort(2, 100);
   const ports = [
     base,
@@ -16,7 +16,7 @@ it('hands out no recent port again', async () => {
   expect(new Set(ports).size).toBe(204);
 });
 
-it('gives another process none of its ports, however many both take', async () => {
+it('two processes never get the same port, however many ports both take', async () => {
   const own = new Set(await freePorts(500));
   const program = `const { freePorts } = await import('${moduleOf(new URL('./free-ports.ts', import.meta.url)).href}');
     console.log(JSON.stringify(await freePorts(500)));`;

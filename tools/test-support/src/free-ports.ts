@@ -3,8 +3,9 @@ import { createServer } from 'node:net';
 
 import { until } from './until.ts';
 
-// Above the last port that `fetch` refuses, and below the ports of the chaos runner. They are also below the ephemeral range,
-// so that no outgoing connection takes a port before its server listens, or while it restarts.
+// The ports lie above the highest port that `fetch` refuses, and below the ports of the chaos runner. They are also
+// below the ephemeral range, so that no outgoing connection takes a port before its server listens, or while the server
+// restarts.
 const FIRST = 10_100;
 const END = 17_000;
 /** Each process has a range of this size to itself, because a port looks free until its server listens. */
@@ -13,7 +14,10 @@ const RANGE_SIZE = 430;
 let rangeStart: Promise<number> | undefined;
 /** The next position to try in the range. */
 let cursor = 0;
-/** The ports that were handed out last, oldest first. Their servers may not listen yet, or be down for a restart. */
+/**
+ * The most recently handed-out ports, oldest first. Their servers may not be listening yet, or may be down for a
+ * restart.
+ */
 const recent: number[] = [];
 
 /** A free port of the loopback interface, for a server whose address must be known before it starts. */
@@ -28,7 +32,10 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** The first of `count` consecutive free ports, such that as many are free from `offset` above it. */
+/**
+ * Returns the first of `count` consecutive free ports. Another `count` consecutive ports are free starting at that port
+ * plus `offset`.
+ */
 export async function freeBasePort(count: number, offset: number): Promise<number> {
   const start = await (rangeStart ??= until('a range of ports that no other process uses', lockRange));
   const probe = async (): Promise<number | undefined> => {
@@ -44,7 +51,10 @@ export async function freeBasePort(count: number, offset: number): Promise<numbe
   return until(`free ports between ${start} and ${start + RANGE_SIZE}`, probe, { intervalMs: 0 });
 }
 
-/** The lock of a range is a UDP socket on the port before it: it holds across checkouts and users, and ends with the process. */
+/**
+ * Locks a range by binding a UDP socket to the port just before the range. Such a lock works across checkouts and
+ * users, and is released when the process ends.
+ */
 async function lockRange(): Promise<number | undefined> {
   for (let port = FIRST; port + RANGE_SIZE < END; port += RANGE_SIZE + 1) {
     const socket = createSocket('udp4').unref();

@@ -1,4 +1,4 @@
-/** Runs `work(0)` to `work(count - 1)`, `width` at a time, and begins no more after a failure. */
+/** Runs `work(0)` to `work(count - 1)`, `width` at a time. After a failure, no further calls are started. */
 export async function inParallel(
   count: number,
   width: number,
@@ -15,7 +15,10 @@ export async function inParallel(
   await Promise.all(Array.from({ length: width }, worker));
 }
 
-/** As {@link inParallel}, but `work` gets arrays of up to `size` of the numbers from `from` to before `to`. */
+/**
+ * Like {@link inParallel}, but for the numbers from `from` up to, but not including, `to`. `work` receives them in
+ * arrays of up to `size` numbers.
+ */
 export function inBatches(
   { from = 0, to, size, width }: { from?: number; to: number; size: number; width: number },
   work: (numbers: number[]) => unknown,

@@ -17,14 +17,17 @@ export class ManualPage {
     return new ManualPage(markdown);
   }
 
-  /** The text under a heading of the second level, with its subsections. */
+  /** The text under a second-level heading, including its subsections. */
   section(heading: string): ManualPage {
     const found = this.text.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
     if (found === undefined) throw new Error(`the page has no section "${heading}"`);
     return new ManualPage(found);
   }
 
-  /** The cells of all tables, or of those whose header begins with `columns`, without their header rows. */
+  /**
+   * The rows of all tables, without their header rows. If `columns` are given, only tables whose header begins with
+   * those columns are included.
+   */
   rows(...columns: readonly string[]): string[][] {
     return (this.text.match(/^(?:\|.*\n)+/gm) ?? []).flatMap((table) => {
       const lines = table.trimEnd().split('\n');

@@ -20,7 +20,10 @@ export function programArgs(source: URL): string[] {
 
 const PACKAGE_OF = { seaworthy: 'client', 'seaworthy-server': 'kv-server' };
 
-/** The arguments of `node` that run a command of the store. Once built, it is the bundle that users run, which starts faster still. */
+/**
+ * The arguments of `node` that run a command of the store. After a build, this is the bundle that users run, which
+ * starts even faster than the compiled modules.
+ */
 export function commandArgs(name: keyof typeof PACKAGE_OF): string[] {
   const folder = new URL(`../../../packages/${PACKAGE_OF[name]}/`, import.meta.url);
   return IS_BUILT

@@ -3,28 +3,36 @@ const QUICK_EVERY = 5;
 
 let isSecondTier = false;
 
-/** What a `*.sweep.test.ts` consists of: runs the tests of the file that `load` imports at their full size. */
+/** The only call in a `*.sweep.test.ts` file. It runs the tests of the file that `load` imports at their full size. */
 export async function fullSweep(load: () => Promise<unknown>): Promise<void> {
   isSecondTier = true;
   await load();
 }
 
-/** Whether the tests run in a {@link fullSweep}. A file uses this to keep its further scenarios for the nightly run. */
+/**
+ * Whether the tests run in a {@link fullSweep}. A file uses this to reserve additional scenarios for the nightly run.
+ */
 export function isFullSweep(): boolean {
   return isSecondTier;
 }
 
-/** A number of seeds, or a bound on what they must reach in sum: all of it in a {@link fullSweep}, otherwise a fifth. */
+/**
+ * Scales a number of seeds, or a minimum that those seeds must reach in total. Returns `count` in a {@link fullSweep},
+ * and otherwise a fifth of it.
+ */
 export function share(count: number): number {
   return isSecondTier ? count : Math.floor(count / QUICK_EVERY);
 }
 
-/** Deals out cases that are independent of each other: every fifth to the first tier, the others to the {@link fullSweep}. */
+/**
+ * Divides independent cases between the tiers. Every fifth case runs in the first tier, and the other cases run in the
+ * {@link fullSweep}.
+ */
 export function shareOf<Case>(cases: readonly Case[]): Case[] {
   return cases.filter((_, position) => (position % QUICK_EVERY === 0) !== isSecondTier);
 }
 
-/** One case in how many is tried: every case in a {@link fullSweep}, otherwise every fifth. */
+/** The step between the cases that are tried: 1 in a {@link fullSweep}, and otherwise 5. */
 export function sweepStep(): number {
   return isSecondTier ? 1 : QUICK_EVERY;
 }

@@ -11,7 +11,9 @@ export const SCREENS = {
   phone: { width: 390, height: 844 },
 } as const;
 
-/** A Chromium that collects the errors and warnings of its pages. It starts with the first page. */
+/**
+ * A Chromium browser that collects the errors and warnings of its pages. It is launched when the first page is opened.
+ */
 export class TestBrowser {
   #browser: Promise<Browser> | null = null;
   #errors: string[] = [];
@@ -32,12 +34,15 @@ export class TestBrowser {
     return page;
   }
 
-  /** Ignores errors until the next {@link takeErrors}. Chromium itself logs each failed request as one. */
+  /**
+   * Ignores errors that match the patterns until the next {@link takeErrors}. For example, Chromium itself logs each
+   * failed request as an error.
+   */
   allow(...patterns: readonly RegExp[]): void {
     this.#allowed.push(...patterns);
   }
 
-  /** The errors since the last call, each once. */
+  /** The errors since the last call, without duplicates. */
   takeErrors(): string[] {
     const errors = this.#errors.filter((text) => !this.#allowed.some((pattern) => pattern.test(text)));
     this.#errors = [];
@@ -57,7 +62,10 @@ interface AxeViolation {
   readonly nodes: readonly { readonly html: string; readonly failureSummary: string }[];
 }
 
-/** What axe finds serious or critical in the page as it is now, in the light and the dark theme. */
+/**
+ * The serious and critical accessibility violations that axe finds in the current page, in the light and the dark
+ * theme.
+ */
 export async function axeViolations(page: Page): Promise<string[]> {
   if ((await page.evaluate('typeof axe')) === 'undefined')
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));

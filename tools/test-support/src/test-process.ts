@@ -45,7 +45,7 @@ export class TestProcess {
     return this.stdout.split('\n').slice(0, -1);
   }
 
-  /** Waits until `probe` finds something, usually in the output. Fails at once if the process ends before. */
+  /** Waits until `probe` finds something, usually in the output. Fails at once if the process ends first. */
   until<Value>(
     what: string,
     probe: (process: this) => Value,
@@ -59,7 +59,7 @@ export class TestProcess {
       }
       return found;
     };
-    // Output stays, so polling faster would find nothing more.
+    // Collected output is never discarded, so polling at this interval cannot miss anything.
     return until(awaited, probeWhileOpen, { intervalMs: 10, details: () => this.#tail() });
   }
 

@@ -2,10 +2,13 @@ import { inspect } from 'node:util';
 
 import { withDeadline, type DeadlineOptions } from './with-deadline.ts';
 
-/** A synchronous probe is cheap and may look for a state that passes quickly; an asynchronous one is usually a request. */
+/**
+ * A synchronous probe is polled often, because it is cheap and may look for a short-lived state. An asynchronous probe
+ * is usually a request, and is polled less often.
+ */
 const MAX_INTERVAL_MS = { sync: 1, async: 20 };
 
-// Taken at load time, so that polling goes on in a test with fake timers.
+// Captured at load time, so that polling still works in a test with fake timers.
 const { setImmediate, setTimeout } = globalThis;
 const now = performance.now.bind(performance);
 
@@ -19,8 +22,8 @@ export interface UntilOptions<Value> extends DeadlineOptions {
 }
 
 /**
- * Polls `probe` until it returns an accepted value, and returns that value. At the deadline it rejects with the last
- * value or error, also if a probe hangs.
+ * Polls `probe` until it returns an accepted value, and returns that value. At the deadline, it rejects with an error
+ * that shows the last value or error, even if a probe hangs.
  *
  * @param what completes the sentence "timed out waiting for …"
  */

@@ -1,7 +1,7 @@
-/** A deadline ends what hangs, never what is slow: on a very busy machine a cluster can take a minute to start. */
+/** The deadline is meant to catch hangs, not slowness. On a very busy machine, a cluster can take a minute to start. */
 const DEFAULT_TIMEOUT_MS = 120_000;
 
-// Taken at load time, so that deadlines also pass in a test with fake timers.
+// Captured at load time, so that deadlines also expire in a test with fake timers.
 const { setTimeout, clearTimeout } = globalThis;
 
 export interface DeadlineOptions {

@@ -1,6 +1,9 @@
 import * as messages from '../../../../packages/kv-server/dist/api/etcd/messages.js';
 
-/** The type of each request, and of the response where a row reads more than its header. */
+/**
+ * The type of each request. The type of the response is given only if a benchmark row reads more than the response's
+ * header.
+ */
 const SERVICES = {
   'etcdserverpb.KV': {
     Range: [messages.rangeRequest, messages.rangeResponse],

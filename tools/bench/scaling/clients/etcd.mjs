@@ -38,7 +38,7 @@ export function prefixRange(prefix) {
   return { key: Buffer.from(prefix), range_end: Buffer.from(endOf(prefix)) };
 }
 
-/** etcd's revisions begin at 1, the store's at 0. */
+/** Converts a revision of the store to etcd's numbering. etcd's revisions begin at 1, and the store's begin at 0. */
 export function etcdRevision(revision) {
   return revision + 1;
 }

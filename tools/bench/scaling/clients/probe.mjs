@@ -8,7 +8,9 @@ export class ProbeClient {
   #name = randomUUID();
   nodeFlags = ['--import', new URL(`../probe.mjs?${this.#name}`, import.meta.url).href];
 
-  /** The longest hold of the event loop during `work`, and the background work that follows it. */
+  /**
+   * The longest time for which the event loop was blocked during `work`, or during the background work that follows it.
+   */
   async longestHoldMs(work) {
     const socket = await this.#ask({});
     await work();

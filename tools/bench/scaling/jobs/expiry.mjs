@@ -52,7 +52,7 @@ async function putLeased({ native }, size, leaseOf) {
     (at) => ({ put: keyAt(at), value: VALUE, lease: leaseOf(at) }),
     (then) => native.transaction({ then }),
   );
-  // The sorted index makes each deletion dearer.
+  // Build the sorted index, which makes each deletion more expensive.
   await native.count({ prefix: PREFIX });
 }
 
@@ -61,7 +61,7 @@ function expiryOf(server, field, size) {
   return async () => {
     assert.equal((await server.http.get('/v1/status'))[field], size);
     await server.probe.skipTime(TTL_MS);
-    // Any write brings the time into the log.
+    // Any write records the new time in the log.
     await server.http.post('/v1/leases', { ttlMs: TTL_MS });
     await untilStatus(server, (status) => status[field] === 0);
   };

@@ -31,7 +31,8 @@ export const HISTORY = [
     name: 'compact up to a deletion of keys, then past it',
     size: 5000,
     prepare: async (server, size) => {
-      // Among garbage, the last versions of the deleted keys have to be moved.
+      // Interleave the keys with values that become garbage, so that the last versions of the deleted keys have to be
+      // moved.
       await putAll(server, 2 * size, (at) =>
         at % 2 === 0 ? [keyAt(at), VALUE] : [`status-${at % 1000}`, STATUS],
       );

@@ -39,7 +39,7 @@ export const MANY_WATCHES = [
     },
   },
   underWatches('change rights under watches', revokeRole),
-  // The rights of a watch are checked at its next event.
+  // The permissions of a watch are checked at its next event.
   { ...underWatches('put under watches', (server, heard) => put(server, heard(hasEvent))), isAtomic: true },
   {
     ...underWatches('put under watches that have lost their rights', async (server, heard) => {
@@ -53,7 +53,9 @@ export const MANY_WATCHES = [
   },
 ];
 
-/** The history grows with the watches, and has one change for each of them at its end. */
+/**
+ * A job that resumes watches. The history grows with the number of watches, and ends with one change for each watch.
+ */
 function resume(name, run) {
   const prepare = async (server, size) => {
     await putAll(server, size * CHANGES_PER_WATCH, (at) => [keyAt((at * 7919) % 10_007), VALUE]);
@@ -72,7 +74,7 @@ function put({ native }, heard) {
   return Promise.all([native.put(keyAt(0), VALUE), heard]);
 }
 
-/** An ordinary user has many watches of one key. `heard` waits for a response to each. */
+/** A job in which an ordinary user has many watches on one key. `heard` waits for a response to each watch. */
 function underWatches(name, run) {
   const prepare = async (server, size) => {
     await addUsers({ ...server, sizes: { users: 5 } });

@@ -18,7 +18,10 @@ export const WHOLE_STATE = [
   job('sort keys for the first range', KEYS, ({ native }) => native.count({ prefix: PREFIX })),
 ];
 
-/** A snapshot cannot be asked for, so the log is filled until it lacks only a few entries. */
+/**
+ * A snapshot cannot be requested directly, so the log is filled until only a few more entries are needed to trigger
+ * one.
+ */
 function snapshot(name, { size, fill }) {
   const everyEntries = (count) => 30 + Math.ceil(count / 1000);
   const prepare = async (server, count) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { newKey, VALUE } from '../data.mjs';
 import { rows } from './row.mjs';
 
-/** By default, a release that fails is silent. */
+/** Makes a failed release of a lock throw. By default, such a failure is ignored. */
 const STRICT = { onError: assert.ifError };
 
 export const LOCKS = [

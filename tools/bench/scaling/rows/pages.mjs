@@ -16,7 +16,7 @@ export const PAGES = [
     revision: server.pastRevision,
   })),
   ...rows('streamed page', { etcd: (etcd) => etcd.call('RangeStream', rangeRequest({ limit: LIMIT })) }),
-  // Not per item: an index can count keys without visiting them.
+  // These costs are not divided by the number of keys, because an index can count keys without visiting them.
   ...counts('count', () => ({})),
   ...counts('count at a past revision', ({ pastRevision }) => ({ revision: pastRevision })),
 ];

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 
 /**
- * One row for each API that has the operation. An API's function is called with its client and the server.
- * `check` says whether a result is right, for failures that are not errors.
+ * Creates one benchmark row for each API that has the operation. Each API's function is called with that API's client
+ * and the server. `check` says whether a result is correct, and so catches failures that throw no error.
  */
 export function rows(operation, { per, check = () => true, ...byApi }) {
   return Object.entries(byApi).map(([api, call]) => ({

@@ -18,7 +18,10 @@ export const WATCHES = [
   }),
 ];
 
-/** Watches all keys until the first event. `before` returns further options, and `meanwhile` runs once it is open. */
+/**
+ * Creates rows that watch all keys until the first event. `before` returns further options for the watch, and
+ * `meanwhile` runs once the watch is open.
+ */
 function watches(name, { before, meanwhile }) {
   const optionsOf = async (server) => ({ prefix: PREFIX, ...(await before(server)) });
   return rows(name, {

@@ -5,13 +5,13 @@ import { runTestFile } from '../../driver/run-test-file.ts';
 import type { Subject } from '../../driver/subject.ts';
 
 interface Application {
-  /** The folder of its services and its test. */
+  /** The folder that holds the application's services and its test. */
   readonly name: string;
   /** Default: `applications`. */
   readonly set?: 'unseen';
-  /** The arguments of `npm install`. */
+  /** The arguments of `npm install` for the correct version. */
   readonly correct: string;
-  /** The same with a bug, and the report of that. */
+  /** The arguments of `npm install` for the version with the bug, and the URL of the bug report. */
   readonly bug: { readonly packages: string; readonly source: string };
 }
 
@@ -81,11 +81,12 @@ export const APPLICATIONS: readonly Application[] = [
 ];
 
 /**
- * Applications under Docker Compose, on a library with a reported bug and on its mended release. Any violation counts as the bug,
- * since the twin differs in nothing else. `withoutDone` takes `done` from the workloads that are not built in.
+ * Applications under Docker Compose. Each runs once on a release of a library with a reported bug, and once, as its
+ * twin, on the release that fixes the bug. Any violation counts as the bug, since the two differ in nothing else.
+ * `withoutDone` removes `done` from the workloads that are not built in.
  */
 export function applicationSubjects(seeds: number, store: string, withoutDone: boolean): Subject[] {
-  // Such a run always records an assumption, so it cannot be strict.
+  // A run without `done` always records an assumption, so it cannot pass with `--strict`.
   const flags = withoutDone ? [] : ['--strict'];
   return APPLICATIONS.flatMap(({ name, set = 'applications', correct, bug }) => {
     const file = fileURLToPath(new URL(`${name}/chaos.mjs`, import.meta.url));

@@ -1,4 +1,4 @@
-// What the tests of the applications share.
+// Code shared by the tests of the applications.
 
 export const client = ({ url }) => ({
   async invoke({ f, key, value }, signal) {
@@ -14,12 +14,12 @@ export const client = ({ url }) => ({
 
 const whenShipped = { ask: { f: 'read' }, when: (shipped, order) => shipped.includes(order.value) };
 
-/** Each accepted order is shipped in the end. */
+/** Checks that each accepted order is eventually shipped. */
 export const orders = {
   name: 'orders',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
-  // `chaos:detect --without-done` measures what a test finds that does not declare this.
+  // `chaos:detect --without-done` measures which bugs a test finds if it does not declare `done`.
   done: process.env.WITHOUT_DONE === 'true' ? undefined : whenShipped,
   checker(operations) {
     const shipped = new Set(operations.findLast(({ final, type }) => final && type === 'ok').result);

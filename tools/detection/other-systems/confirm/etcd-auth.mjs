@@ -1,5 +1,5 @@
-// A member that restarts applies a last grant again. Its revision of the permissions is then ahead, and it skips the
-// writes that came through other members.
+// The bug: a member that restarts applies the last grant of a permission again. Its auth revision is then ahead of the
+// other members', so it skips the writes that came through those members.
 import { setTimeout as delay } from 'node:timers/promises';
 
 import test from '../releases/etcd-auth.mjs';

@@ -1,5 +1,5 @@
-// A crash during a defragmentation leaves a copy of the database, to which the next one adds. So a key that was deleted
-// and compacted in between is back after a restart.
+// The bug: a crash during a defragmentation leaves a partial copy of the database, and the next defragmentation adds to
+// that copy. A key that was deleted and compacted in between therefore reappears after a restart.
 import assert from 'node:assert/strict';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ await confirm(test.with({ system: { ...system, command } }), async (cluster) => 
   const [node] = cluster.nodes;
   const [key, value] = [btoa('deleted'), btoa('x'.repeat(200))];
   await call(node, 'kv/put', { key, value });
-  // These keys make the copy take long enough to interrupt it. It is committed every 10,000 keys, or about 3 MB.
+  // These keys make the copying slow enough to be interrupted. The copy is committed every 10,000 keys, or about 3 MB.
   for (let batch = 0; batch < 1500; batch++) {
     const success = Array.from({ length: 100 }, (_, at) => ({
       requestPut: { key: btoa(`${batch}/${at}`), value },

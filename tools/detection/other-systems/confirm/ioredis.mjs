@@ -1,4 +1,5 @@
-// If a new connection is lost before it is ready, the commands that were under way on the one before never end.
+// The bug: if a new connection is lost before it is ready, the commands that were in flight on the previous connection
+// never settle.
 import { setTimeout as delay } from 'node:timers/promises';
 
 import test from '../applications/ioredis/chaos.mjs';
@@ -6,7 +7,8 @@ import { confirm, unshippedAfter } from './script.mjs';
 
 await confirm(test, (shop) =>
   unshippedAfter(shop, async () => {
-    // The kernel of a paused server accepts connections, and the worker gives up two of them.
+    // The kernel still accepts connections for a paused server, and two of the worker's connections time out during the
+    // pause.
     const pause = await shop.inject('pause', 'redis');
     await delay(35_000);
     await pause.heal();

@@ -1,5 +1,5 @@
-// Confirms the bugs of the set `unseen`, or those that are named: a script must show the harm on the faulty release,
-// and none on the mended one. Exits with 1 otherwise.
+// Confirms the bugs of the set `unseen`, or the bugs that are named as arguments. Each bug's script must show harm on
+// the faulty release, and no harm on the fixed release. Exits with 1 otherwise.
 import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 

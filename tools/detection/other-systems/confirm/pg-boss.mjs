@@ -1,4 +1,4 @@
-// Timers of the maintenance query the database, and nothing handles their failure.
+// The bug: the timers of the maintenance task query the database, and nothing handles a failure of those queries.
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -10,7 +10,7 @@ await confirm(test, async (shop) => {
   await eventually(async () => (await read()).ok);
   await shop.inject('kill', 'postgres');
   await delay(75_000);
-  // Without its database, an API that still runs answers 503.
+  // An API that is still running answers 503 while its database is down.
   if (await within(5000, read)) return undefined;
   assert.match(await shop.logs('api'), /at async Timeout._onTimeout .*pg-boss/);
   return 'the API has crashed, and answers no request';

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import test, { connect } from '../releases/postgres-prepared.mjs';
 import { confirm, eventually, restart, within } from './script.mjs';
 
-// So many make the checkpoint take long enough to interrupt it.
+// This many prepared transactions make the checkpoint slow enough to be interrupted.
 const PREPARED = 900;
 
 await confirm(test, async (server) => {

@@ -1,4 +1,4 @@
-// What the scripts in this folder share.
+// Code shared by the scripts in this folder.
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -6,7 +6,10 @@ import { startSystem } from '@seaworthy/chaos/runner';
 
 import { client } from '../applications/tests.mjs';
 
-/** Runs a script on the system of a test. The script returns a sentence if it has seen harm. */
+/**
+ * Runs a script against the system that a test defines. If the script observes harm, it returns a sentence that
+ * describes the harm.
+ */
 export async function confirm({ definition: { compose, system, nodes } }, script) {
   const running = await startSystem(compose ? { compose } : { system, nodes });
   try {
@@ -17,7 +20,10 @@ export async function confirm({ definition: { compose, system, nodes } }, script
   }
 }
 
-/** The first truthy result of `attempt`, which may throw, or undefined when the time is over. */
+/**
+ * Repeats `attempt`, ignoring its errors, and returns its first truthy result. Returns undefined after `ms`
+ * milliseconds.
+ */
 export async function within(ms, attempt, intervalMs = 200) {
   for (const end = performance.now() + ms; performance.now() < end; await delay(intervalMs)) {
     const result = await attempt().catch(() => undefined);
@@ -26,7 +32,7 @@ export async function within(ms, attempt, intervalMs = 200) {
   return undefined;
 }
 
-/** The same for a step that must succeed on both releases. */
+/** Like `within`, but fails if the time runs out. Use it for a step that must succeed on both releases. */
 export async function eventually(attempt, intervalMs) {
   const result = (await within(60_000, attempt, intervalMs)) ?? (await attempt());
   assert(result, `This did not succeed: ${attempt}`);
@@ -39,7 +45,9 @@ export async function restart(running, node, downMs = 0) {
   await kill.heal();
 }
 
-/** Places an order before and after the faults, and says if the second one is accepted but not shipped. */
+/**
+ * Places one order before the faults and one after them. Reports harm if the second order is accepted but not shipped.
+ */
 export async function unshippedAfter(shop, faults) {
   const invoke = (f, value) => client(shop.node('api')).invoke({ f, value }, AbortSignal.timeout(5000));
   let last = 0;

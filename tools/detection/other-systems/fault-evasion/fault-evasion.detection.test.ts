@@ -1,4 +1,5 @@
-// Deceivers are real processes that each evade one fault. None may be judged valid, and each has a twin that is hit.
+// Deceivers are real processes that each evade one fault. No deceiver may be judged valid. Each deceiver has a twin on
+// which the fault does take effect.
 import { beforeAll, describe, it } from 'vitest';
 
 import type { FaultAction, Verdict } from '../../../../packages/chaos/src/index.ts';
@@ -18,9 +19,12 @@ const CLOCK: FaultAction = {
 
 interface Expected {
   readonly verdict: Verdict;
-  /** Each matches one of the verdict's reasons. */
+  /** Each pattern must match one of the reasons for the verdict. */
   readonly reasons: readonly RegExp[];
-  /** For each fault: its status, then its reason or, if it has none, its evidence. */
+  /**
+   * A pattern for each fault. It matches the fault's status, followed by its reason, or by its evidence if it has no
+   * reason.
+   */
   readonly faults: readonly RegExp[];
 }
 
@@ -44,17 +48,17 @@ const killed = (processes: string): RegExp =>
 const paused = (processes: string): RegExp =>
   new RegExp(`^installed: ${processes} of n\\d \\w+ stopped at the start and at the end of the pause`);
 
-/** Every fault is hit, and the store is correct. */
+/** Every fault takes effect, and the store is correct. */
 const valid = (...faults: RegExp[]): Expected => ({ verdict: 'valid', reasons: [], faults });
 
-/** The fault is hit, and brings out the store's flaw. */
+/** The fault takes effect, and exposes the store's flaw. */
 const invalid = (fault: RegExp): Expected => ({
   verdict: 'invalid',
   reasons: [/^not linearizable: /],
   faults: [fault],
 });
 
-/** Each of these faults is evaded, and the run says why it does not count. */
+/** Each of these faults is evaded, and the run says why the fault does not count. */
 const evaded = (why: RegExp, ...faults: FaultAction[]): Expected => ({
   verdict: 'unknown',
   reasons: faults.map(

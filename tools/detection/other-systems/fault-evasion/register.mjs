@@ -1,5 +1,5 @@
-// A register store with a line protocol. The first node holds the values, and the others forward operations to it. Its one
-// argument is JSON: the addresses of the node, and the `Behaviour` of system.ts.
+// A register store with a line protocol. The first node holds the values, and the other nodes forward operations to it.
+// The program's only argument is JSON with the node's addresses and the `Behaviour` from system.ts.
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -74,7 +74,10 @@ function receive([verb, from, tag, ...rest]) {
   else if (verb !== 'DECOY') console.log(`foreign bytes: ${verb}`);
 }
 
-/** Where a peer really listens, as gossip would reveal it. Local processes are given a name that leads to a proxy. */
+/**
+ * The address at which a peer really listens, as gossip would reveal it. The runner gives local processes a host name
+ * that leads to a proxy instead.
+ */
 function directAddress(peer) {
   const { host, port } = hostPort(peers[peer]);
   return { host: host === peer ? '127.0.0.1' : host, port };
@@ -139,7 +142,7 @@ function isFirstStart() {
   return isFirst;
 }
 
-// A process that escapes the runner must not outlive the test, which removes the folder.
+// Exit once the test has removed the folder, so that a process that escapes the runner does not outlive the test.
 setInterval(() => existsSync(folder) || process.exit(), 500);
 
 if (launch === 'child') fork(undefined);

@@ -39,11 +39,11 @@ export interface Scenario extends Behaviour {
 export interface Setting {
   readonly environment: 'local' | 'docker';
   readonly image: string;
-  /** Runs at the same time need ports of their own. */
+  /** Concurrent runs need separate ports. */
   readonly firstPort: number;
 }
 
-/** Twice as long as the lease of a store that forgets. */
+/** Twice as long as the time after which a store with the flaw `forgets` loses its values. */
 const FAULT_MS = 1000;
 /** A timeout for hangs, long enough for any slow machine. */
 const TIMEOUT_MS = 120_000;
@@ -68,8 +68,8 @@ export async function runScenario(
   const serving = nodes.length - (launch === 'hangs' || launch === 'exits' ? 1 : 0);
 
   /**
-   * The environment's `start` also waits for the nodes that can serve, so that a short timeout hits only the
-   * others.
+   * Makes the environment's `start` also wait for all nodes that are able to serve. A short start timeout then affects
+   * only the nodes that never serve.
    */
   const awaitingNodes = (environment: Environment): Environment => {
     const start = environment.start.bind(environment);
@@ -126,7 +126,9 @@ export async function runScenario(
   }
 }
 
-/** The runner's own nemesis, except that conditions, and not the time, begin and end its faults. */
+/**
+ * The runner's own nemesis, except that its faults begin and end when conditions are met, instead of at fixed times.
+ */
 function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
   const plan = faults.map((action, index) => ({
     id: `f${index + 1}`,
@@ -165,7 +167,7 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
             event.value.id === fault.id,
         );
         if (start === undefined || recorder.now() - start.time < FAULT_MS * 1e6) return false;
-        // Operations that end show that the nodes and the runner have had time on a processor.
+        // Completed operations show that the nodes and the runner have had CPU time.
         const ended = recorder.events.slice(start.index).filter(({ type }) => type !== 'invoke');
         const mayBlockClients = fault.action.kind === 'pause' && launch !== 'service';
         return (
@@ -183,7 +185,10 @@ function patientNemesis({ faults, flaw, launch }: Scenario): Nemesis {
   return { ...plannedNemesis(plan), run };
 }
 
-/** The nemesis chooses its victim among the nodes that answer quickly, which on a busy machine is a matter of chance. */
+/**
+ * Shows the nemesis only the last node. It would otherwise choose its victim among the nodes that answer quickly, which
+ * is unpredictable on a busy machine.
+ */
 function onlyLastNode(environment: Environment): Environment {
   return Object.create(environment, { nodes: { value: environment.nodes.slice(-1) } }) as Environment;
 }

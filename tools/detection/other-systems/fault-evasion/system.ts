@@ -29,8 +29,8 @@ export interface Behaviour {
   /** The nodes also send useless heartbeats to the addresses that the runner gave, so that a partition drops something. */
   readonly decoy?: boolean;
   /**
-   * A bug that only a fault brings out. `guesses`: a follower that gets no answer from the primary reads every key as absent.
-   * `forgets`: values are in memory only, and expire if the node's timer is half a second late.
+   * A bug that only a fault exposes. `guesses`: a follower that gets no answer from the primary reports every key as
+   * absent. `forgets`: values are kept only in memory, and expire if the node's timer is half a second late.
    */
   readonly flaw?: 'guesses' | 'forgets';
   /**
@@ -44,7 +44,7 @@ export interface Behaviour {
 }
 
 export interface RegisterOptions extends Behaviour {
-  /** Holds the program and the relay's socket; see {@link installProgram}. */
+  /** The folder that holds the program and the relay's socket; see {@link installProgram}. */
   readonly folder: string;
   readonly image: string;
   readonly lastNode: string;
@@ -116,7 +116,7 @@ async function request(url: string, line: string, signal: AbortSignal): Promise<
   return JSON.parse(await text(socket));
 }
 
-/** Stays with one node, but sends the operation after a failure to the primary. */
+/** Sends its operations to one node, except that the first operation after a failure goes to the primary. */
 export class RegisterClient implements TestClient {
   readonly #serviceUrl: string | undefined;
   #urls = { own: '', primary: '' };
@@ -145,7 +145,10 @@ export class RegisterClient implements TestClient {
   async close(): Promise<void> {}
 }
 
-/** Starts a server of one node as a service manager would, outside the runner. Resolves with the function that ends it. */
+/**
+ * Starts a single-node server outside the runner, as a service manager would. Resolves with a function that stops the
+ * server.
+ */
 export async function startService(folder: string, port: number): Promise<() => void> {
   const addresses = { listenClients: `127.0.0.1:${port}`, listenPeers: '127.0.0.1:0', peers: {} };
   const settings = JSON.stringify({ id: 'n1', ...addresses, dataDir: folder, folder });

@@ -9,7 +9,7 @@ import { FINDINGS, FOLDER } from './findings.ts';
 const page = ManualPage.read('guides/jepsen-findings.md');
 const rows = page.rows('system').map((cells) => cells.join(' '));
 
-it('the folder, the page and the target have the same findings', () => {
+it("the examples folder, the manual's page and the detection suite list the same Jepsen findings", () => {
   const files = FINDINGS.map(({ name }) => `${name}.mjs`).sort();
   expect(
     readdirSync(FOLDER)
@@ -27,7 +27,7 @@ describe.each(FINDINGS)('the example $name', ({ name, hasTwin }) => {
     expect(rows.find((row) => row.includes(`run ${name}.mjs`))).toContain(`(${url})`);
   });
 
-  it('has a safe twin if the target runs one', () => {
+  it('exports a safe twin if and only if the detection suite runs one', () => {
     expect(source().includes('export const safe ')).toBe(hasTwin);
   });
 });

@@ -3,8 +3,8 @@ import { fileURLToPath } from 'node:url';
 export const FOLDER = fileURLToPath(new URL('../../../../packages/chaos/examples/jepsen', import.meta.url));
 
 /**
- * What a checker must report. `unexpected` is an element whose write had failed, and `unavailable` a system that does not recover
- * from a fault.
+ * The anomaly that a checker must report. `unexpected` means that an element is present although its write failed.
+ * `unavailable` means that the system does not recover from a fault.
  */
 export type Anomaly = 'lost' | 'unexpected' | 'nonlinearizable' | 'isolation' | 'unavailable';
 

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Results } from '../../../../packages/chaos/src/runner/verdict/results.ts';
 import { shows } from './shows.ts';
 
-it('only the expected violation counts', () => {
+it('a run shows a finding only if it has the expected kind of violation', () => {
   const results = {
     verdict: 'invalid',
     rules: [{ name: 'crashes', verdict: 'invalid' }],

@@ -6,13 +6,16 @@ import { runTestFile } from '../../driver/run-test-file.ts';
 import type { Subject } from '../../driver/subject.ts';
 import { FINDINGS, FOLDER, type Finding } from './findings.ts';
 
-/** A finding must show on four of five seeds, each time within three minutes for the whole command. */
+/**
+ * A finding must be reproduced with four of five seeds, and each time the whole command must finish within three
+ * minutes.
+ */
 const DEMAND = { leastShare: 0.8, limitSeconds: 180 };
 
-/** Jepsen's findings, each with its safe twin, which gets one seed. */
+/** Jepsen's findings, each with its safe twin. A twin runs with only one seed. */
 export async function jepsenSubjects(seeds: number, store: string): Promise<Subject[]> {
   installDrivers();
-  // Where no image can be pulled, the compose files must build on the same base as the runner's own images.
+  // If no image can be pulled, the compose files must build on the same base image as the runner's own images.
   const base = await baseImage();
   if (base !== undefined) process.env['SEAWORTHY_BASE_IMAGE'] = base;
   const folder = resolve(store, new Date().toISOString().replaceAll(/[-:]/g, ''));
@@ -36,7 +39,10 @@ export async function jepsenSubjects(seeds: number, store: string): Promise<Subj
   ]);
 }
 
-/** Drivers of the right versions stay, since `npm ci` would take them away from a run beside this one. */
+/**
+ * Installs the drivers, unless the right versions are already installed. `npm ci` would remove them while a concurrent
+ * run may be using them.
+ */
 function installDrivers(): void {
   if (spawnSync('npm ls', { cwd: FOLDER, shell: true }).status === 0) return;
   execSync('npm ci --ignore-scripts --no-audit --no-fund', { cwd: FOLDER, stdio: 'inherit' });

@@ -17,12 +17,15 @@ const ownUrls: Plugin = {
     }),
 };
 
-/** Gives `use` the program `entry` of this folder as one file of JavaScript, which starts and runs faster than the sources. */
+/**
+ * Bundles the program `entry` from this folder into one JavaScript file, and passes its path to `use`. The bundle
+ * starts and runs faster than the sources.
+ */
 export async function withBundle<Result>(
   entry: string,
   use: (program: string) => Promise<Result>,
 ): Promise<Result> {
-  // The bundle must find the packages that it imports.
+  // The bundle is written to this folder, so that it can resolve the packages that it imports.
   const outfile = fileURLToPath(
     new URL(`../../../../packages/chaos/node_modules/.matrix-${randomUUID()}.mjs`, import.meta.url),
   );

@@ -24,19 +24,22 @@ export interface Defect {
   /** The role of the defective node. */
   readonly on: 'primary' | 'replica';
   readonly failover: Failover;
-  /** The workloads whose promise it breaks. The list follows from what each promises to show, not from results. */
+  /**
+   * The workloads whose guarantees the defect violates. The list is derived from what each workload claims to detect,
+   * not from observed results.
+   */
   readonly breaks: readonly WorkloadName[];
 }
 
 const TRANSACTIONS = ['list-append', 'rw-register'] as const;
 /** The other workloads allow stale reads by default, or have no reads. */
 const FRESH_READS = ['kv', 'register', ...TRANSACTIONS] as const;
-/** The reads of these show each single write. */
+/** The workloads whose reads reveal each individual write. */
 const VISIBLE_WRITES = [...FRESH_READS, 'set', 'counter', 'log'] as const;
 
 /**
- * The ways in which the server can fail. A majority would make up for one node that loses data from its disk, so those
- * defects are in a cluster without failover, whose replicas copy the primary.
+ * The ways in which the server can fail. A majority would compensate for one node that loses data from its disk.
+ * Defects of that kind are therefore placed in a cluster without failover, whose replicas copy the primary.
  */
 export const DEFECTS = {
   'forgets-on-restart': {

@@ -10,7 +10,7 @@ import { withBundle } from './bundle.ts';
 import { plainTest } from './plain-test.ts';
 import { expectedOf, type Trial } from './trial.ts';
 
-/** Each with the faults that bring its defect out, and a part of the reason for its verdict. */
+/** Each case lists the faults that expose its defect, and a pattern for the reason of its verdict. */
 const SAMPLE: readonly (Pick<Trial, 'variant' | 'workload' | 'node'> & {
   faults: string[];
   reason: RegExp;
@@ -38,7 +38,7 @@ const SAMPLE: readonly (Pick<Trial, 'variant' | 'workload' | 'node'> & {
 const withPorts = SAMPLE.map((each, at) => ({ ...each, firstPort: 21_000 + 100 * at }));
 
 it.concurrent.for(withPorts)(
-  '$variant gets its verdict from $workload on real processes',
+  'the server variant $variant gets the expected verdict from the workload $workload on real processes',
   async ({ faults, reason, firstPort, ...rest }, { expect, onTestFinished }) => {
     const trial = { ...rest, seed: 1, hasStatus: true };
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-matrix-'));

@@ -6,22 +6,30 @@ import { withBundle } from './bundle.ts';
 import type { WorkloadName } from './defects.ts';
 import { isDefect, isInMatrix, type Trial, type Variant } from './trial.ts';
 
-/** The checkers' own time limits never pass in virtual time, so a run gets this much real time. */
+/**
+ * The real time that a run may take. It is needed because the checkers' own time limits never expire in virtual time.
+ */
 const TRIAL_TIMEOUT_MS = 600_000;
 
 export interface Selection {
   readonly defects: readonly Variant[];
   readonly workloads: readonly WorkloadName[];
   readonly nodes: readonly string[];
-  /** For each defect, workload and node. The correct server gets twice as many for each workload. */
+  /**
+   * The number of seeds for each combination of defect, workload and node. The correct server gets twice as many seeds
+   * for each workload.
+   */
   readonly seeds: number;
-  /** Whether the system has `status`; `alternate` gives it to odd seeds. */
+  /** Whether the system has a `status` function. With `alternate`, it has one only for odd seeds. */
   readonly status: 'alternate' | 'always' | 'never';
 }
 
 type RunTrial = (trial: Trial, job: number) => Promise<Outcome>;
 
-/** A defect must be INVALID in 9 runs of 10 on each node. The correct server must be VALID in 19 of 20. */
+/**
+ * A defect must be judged INVALID in 9 of 10 runs on each node. The correct server must be judged VALID in 19 of 20
+ * runs.
+ */
 export function matrixSubjects(
   { defects, workloads, nodes, seeds, status }: Selection,
   run: RunTrial,
@@ -65,7 +73,7 @@ export function withWorkers<Result>(store: string, use: (run: RunTrial) => Promi
     const workers = new Map<number, ChildProcess>();
     const run: RunTrial = (trial, job) => {
       let worker = workers.get(job);
-      // Workers that shared a store would race for its link `latest`.
+      // Each worker has its own store, because workers would race to update the link `latest` in a shared store.
       if (worker?.connected !== true)
         worker = fork(program, [join(store, `worker${job + 1}`)], { execArgv: [] });
       workers.set(job, worker);

@@ -19,7 +19,7 @@ export const VARIANTS = [...Object.keys(CORRECT), ...Object.keys(DEFECTS)] as re
 export interface Trial {
   readonly variant: Variant;
   readonly workload: WorkloadName;
-  /** The defective node; in a correct cluster, the primary. */
+  /** The defective node. In a correct cluster, this is the primary. */
   readonly node: string;
   readonly seed: number;
   /** Whether the description of the system has `status`. */

@@ -16,7 +16,7 @@ const TRIALS: readonly Trial[] = [
   { variant: 'non-atomic-transactions', workload: 'bank', node: 'n1', seed: 4, hasStatus: false },
 ];
 
-it('a sample of the matrix has the expected verdicts in virtual time, and a seed repeats its run', async () => {
+it('a sample of the matrix has the expected verdicts in virtual time, and the same seed gives the same run', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-matrix-'));
   onTestFinished(() => rm(store, { recursive: true, force: true }));
   const finished = await withWorkers(store, async (run) => {

@@ -1,4 +1,5 @@
-// Three etcd members with authentication. A client lets the role `readers` read each set to which it adds.
+// Three etcd members with authentication. When a client adds to a set, it also grants the role `readers` permission to
+// read that set.
 import { defineTest } from '@seaworthy/chaos/runner';
 
 import { call, invokeOnSet, rangeOf, system } from './etcd-cluster.mjs';
@@ -28,7 +29,7 @@ async function client(node, { timeoutMs }) {
   };
 }
 
-// Clients log in again after each error, which takes much processor time at the default cost.
+// Clients log in again after each error, which would take a lot of CPU time at the default bcrypt cost.
 const command = (node) => [...system.command(node), '--bcrypt-cost', '4'];
 
 export default defineTest({ system: { ...system, command, form }, client, workload: 'set' });

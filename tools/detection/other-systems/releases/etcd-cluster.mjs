@@ -1,4 +1,4 @@
-// What the tests of three etcd members from the PATH share.
+// Code shared by the tests that run three members of the etcd on the PATH.
 import example from '../../../../packages/chaos/examples/etcd.mjs';
 
 export const { system } = example.definition;

@@ -8,7 +8,7 @@ const maintainedAt = new Map();
 
 export async function maintain(node, signal) {
   const { header } = await call(node, 'maintenance/status', {}, { signal });
-  // It is an error if another member has just compacted this revision.
+  // The call fails if another member has just compacted this revision, which is harmless.
   await call(node, 'kv/compaction', { revision: header.revision, physical: true }, { signal }).catch(
     () => {},
   );

@@ -8,7 +8,9 @@ import { runTestFile } from '../../driver/run-test-file.ts';
 import type { Subject } from '../../driver/subject.ts';
 import type { Anomaly } from '../jepsen/findings.ts';
 
-/** The command that installs packages into a folder, and what it leaves there. */
+/**
+ * For each registry, the command that installs packages into a folder, and a file or folder that the command creates.
+ */
 const INSTALLERS = {
   'conda-forge': { argv: ['micromamba', 'create', '-y', '-q', '-c', 'conda-forge'], result: 'bin' },
   npm: {
@@ -27,9 +29,12 @@ interface ReleasedBug {
   /** Default: any violation. */
   readonly anomaly?: Anomaly;
   readonly registry: keyof typeof INSTALLERS;
-  /** Packages of that registry, with spaces between them. */
+  /** The packages of the faulty release in that registry, separated by spaces. */
   readonly faulty: string;
-  /** Undefined if only Debian has a mended release, which must be installed. */
+  /**
+   * The packages of the fixed release. Undefined if only Debian has a fixed release, which must then be installed on
+   * this machine.
+   */
   readonly mended: string | undefined;
 }
 
@@ -71,7 +76,8 @@ export const BUGS: readonly ReleasedBug[] = [
     source: 'https://github.com/redis/node-redis/issues/1764',
     anomaly: 'unavailable',
     registry: 'npm',
-    // The code is in @node-redis/client, of which npm would otherwise choose a mended release.
+    // The bug is in @node-redis/client. That package is pinned too, because npm would otherwise choose a fixed release
+    // of it.
     faulty: 'redis@4.0.0 @node-redis/client@1.0.0',
     mended: 'redis@4.0.1 @node-redis/client@1.0.1',
   },
@@ -109,7 +115,7 @@ export const BUGS: readonly ReleasedBug[] = [
   },
 ];
 
-/** Old releases of other systems that have a reported bug, each beside a mended release. */
+/** Old releases of other systems that have a reported bug, each paired with a release that fixes the bug. */
 export function releaseSubjects(seeds: number, store: string): Subject[] {
   return BUGS.flatMap(({ name, set = 'releases', anomaly, registry, faulty, mended }) =>
     [false, true].map((isCorrect): Subject => {

@@ -8,8 +8,8 @@ import { expect, it, onTestFinished } from 'vitest';
 
 const DRIVER = fileURLToPath(new URL('../../driver/main.ts', import.meta.url));
 
-// This bug needs only concurrent clients, so a run finds it within seconds. It is in the set `tuning`: a test that
-// demanded a bug of `blind` would make contributors tune the runner for that set.
+// This bug needs only concurrent clients, so a run finds it within seconds. It is taken from the set `tuning`, because
+// a test that required a bug of the set `blind` would make contributors tune the runner for that set.
 it('chaos:reported-bugs catches a lock server whose acquire is not atomic', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-reported-bugs-'));
   const args = ['reported-bugs', 'acquire-not-atomic', '--store', store];

@@ -4,7 +4,7 @@ import type { TestDefinition } from '../../../../packages/chaos/src/runner/test-
 import { LEASE_MS, type Address, type Answer, type Config, type Status } from './servers/protocol.ts';
 import { Peer } from './servers/rpc.ts';
 
-/** Longer than the runner's timeouts, so that those decide. */
+/** Longer than the runner's timeouts, so that the runner's timeouts expire first. */
 const TIMEOUT_MS = 10_000;
 
 const WORKLOADS: Readonly<Record<string, TestDefinition['workload']>> = {

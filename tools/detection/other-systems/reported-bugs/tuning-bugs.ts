@@ -5,7 +5,7 @@ import { PRIMARY_BACKUP_BUGS } from './tuning/primary-backup.ts';
 import { QUORUM_BUGS } from './tuning/quorum.ts';
 import { RAFT_BUGS } from './tuning/raft.ts';
 
-/** The bugs that may guide changes to the runner. */
+/** The bugs that may be used to tune the runner. */
 export const TUNING_BUGS: readonly ReportedBug[] = [
   ...RAFT_BUGS,
   ...QUORUM_BUGS,

@@ -15,7 +15,7 @@ import { loggedOperations } from './machine-sources.ts';
 const OPERATIONS = loggedOperations();
 const WITHOUT_REPLY: readonly string[] = ['sender', 'traces'];
 
-/** The commands of an entry that the machine has carried out, under the names of `commandsOfMachine`. */
+/** The commands in an entry that the state machine has executed, named as in `commandsOfMachine`. */
 export function appliedIn(entry: Uint8Array, replies: readonly Reply[]): readonly string[] {
   const names = OPERATIONS.get(entry[0] as number) === 'batch' ? ['batch'] : [];
   const waiting = [...replies];
@@ -26,7 +26,7 @@ export function appliedIn(entry: Uint8Array, replies: readonly Reply[]): readonl
     names.push(name);
     const body = record.subarray(COMMAND_HEADER_BYTES);
     if (name === 'access') names.push(`access ${(JSON.parse(body.toString()) as { do: string }).do}`);
-    // The repeated answer of a session belongs to another transaction.
+    // Skip transactions in a session, because a session may repeat the stored answer of another transaction.
     if (name === 'txn' && reply?.answer.result !== undefined && decodeCommand(record).session === 0)
       names.push(
         ...actionsIn(decodeTransaction(body), reply.answer.succeeded, decodeOutcomes(reply.answer.result)),

@@ -9,7 +9,7 @@ import { commandsOfMachine, settingsOfMachine } from './machine-sources.ts';
 
 const PLANS = Array.from({ length: DEFAULTS.sim.seeds }, (_, position) => choosePlan(position + 1));
 
-/** A part of the message with which the machine refuses a command at each limit. */
+/** For each limit, part of the message with which the state machine refuses a command that exceeds the limit. */
 const REFUSALS: Readonly<Record<string, RegExp>> = {
   'the size of a value': /^the value/,
   'the quota for keys and values': /^the keys and values would have more/,
@@ -49,7 +49,7 @@ describe('the default seeds of the simulator', { timeout: 400_000 }, () => {
           if (!reply.ok && message.test(reply.refusal.message)) missing.delete(limit);
       return results;
     });
-    // The first few of these plans suffice, so the others run only while something is missing.
+    // The first few plans normally suffice, so further plans run only while a command or limit is still missing.
     for (const plan of PLANS.filter(({ accessLoad }) => accessLoad !== undefined)) {
       const { verdict, violation } = await simulate(plan);
       expect({ seed: plan.seed, verdict, violation }).toEqual({

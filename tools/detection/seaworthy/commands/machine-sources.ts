@@ -1,4 +1,5 @@
-// What the state machine knows, read from its sources, so that a new command or setting is on these lists at once.
+// Reads the commands and settings of the state machine from its sources, so that a new command or setting appears on
+// these lists automatically.
 import { readdirSync, readFileSync } from 'node:fs';
 
 import { OPERATION_NUMBERS } from '@seaworthy/client/wire';
@@ -12,7 +13,10 @@ function read(path: string): string {
   return readFileSync(new URL(path, PACKAGES), 'utf8');
 }
 
-/** The groups of each match. Throws if there is none, as the source then has another form than the pattern expects. */
+/**
+ * Returns the groups of each match. Throws if there is no match, because the source then no longer has the form that
+ * the pattern expects.
+ */
 function findAll(source: string, pattern: RegExp): readonly (readonly [string, ...string[]])[] {
   const found = [...source.matchAll(pattern)].map(([, first = '', ...others]) => [first, ...others] as const);
   if (found.length === 0) throw new Error(`nothing in the sources matches ${String(pattern)}`);
@@ -29,7 +33,7 @@ export function loggedOperations(): ReadonlyMap<number, string> {
   return new Map([...ofServers, ...ofClients].map(([name, byte]) => [Number(byte), name.toLowerCase()]));
 }
 
-/** The operations, the changes of access, and the actions of transactions. */
+/** The names of all operations, access-control changes and transaction actions. */
 export function commandsOfMachine(): readonly string[] {
   const changes = findAll(read(`${MACHINE}/access/changes.ts`), /do: z\.literal\('([\w-]+)'\)/g);
   const actions = findAll(read('client/src/wire/transaction.ts'), /const ACTIONS = \[([^\]]+)\]/g).join();

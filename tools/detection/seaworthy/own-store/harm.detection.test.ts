@@ -1,4 +1,5 @@
-// A bug that `chaos:test` misses counts only if it does harm in a real process. Each script shows that, with default settings.
+// A bug that `chaos:test` misses counts as a miss only if it does harm in a real process. Each script here demonstrates
+// the harm of one bug, with default settings.
 import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,7 +35,7 @@ class Server {
     onTestFinished(() => this.kill());
   }
 
-  /** False if it refuses to start. */
+  /** Returns false if the server refuses to start. */
   start(): Promise<boolean> {
     this.#processes.push(this.#spawn());
     return untilReady(this.#endpoint, this.#processes);
@@ -74,7 +75,7 @@ async function serversWith(bug: Bug | null): Promise<Servers> {
   ];
 }
 
-/** Each answers whether the harm was seen. */
+/** Each script returns whether it observed the harm. */
 const SCRIPTS: Readonly<Record<string, (servers: Servers) => Promise<boolean>>> = {
   async 'checksums-ignored'([server]) {
     await server.start();
@@ -109,7 +110,7 @@ const SCRIPTS: Readonly<Record<string, (servers: Servers) => Promise<boolean>>> 
   },
 };
 
-it.each(Object.entries(SCRIPTS))('%s does harm in a real process', async (id, script) => {
+it.each(Object.entries(SCRIPTS))('the planted bug %s does harm in a real process', async (id, script) => {
   const bug = PLANTED_BUGS.find((one) => one.id === id) as Bug;
   expect(await script(await serversWith(null))).toBe(false);
   expect(await script(await serversWith(bug))).toBe(true);

@@ -1,12 +1,13 @@
 /**
- * The first bugs of elections, log, reads, snapshots, storage and service by the SHA-256 of their ids. Four were passed over,
- * since no harm of theirs is known in a real process with default settings:
+ * A pseudo-random sample of the planted bugs in elections, log, reads, snapshots, storage and service: the first bugs
+ * when they are sorted by the SHA-256 of their ids. Four bugs were skipped, because they are not known to do harm in a
+ * real process with default settings:
  * - `lease-kept-over-a-pause`: lease reads are off.
- * - `failed-sync-ignored`: on Linux a write syncs itself.
+ * - `failed-sync-ignored`: on Linux, each write is synced as part of the write call.
  * - `truncates-what-matches`: a connection does not reorder appends.
  * - `stuck-when-all-was-lost`: the transport tells the leader of lost appends.
  *
- * The next two by their hashes have the places of the last two.
+ * The last two of these were replaced, at the same positions, by the next two bugs in hash order.
  */
 export const LOT: readonly string[] = [
   'no-sessions',
@@ -31,7 +32,7 @@ export const LOT: readonly string[] = [
   'never-backs-off',
 ];
 
-/** The first ten may guide changes to the plan. */
+/** The first ten bugs may be used to tune the fault plan. */
 export function setOf(id: string): 'tuning' | 'unseen' | undefined {
   if (!LOT.includes(id)) return undefined;
   return LOT.indexOf(id) < LOT.length / 2 ? 'tuning' : 'unseen';

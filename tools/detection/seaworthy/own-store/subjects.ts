@@ -1,5 +1,5 @@
-// Gives `chaos:test` a server with one planted bug. It runs in a copy of the checkout, since a server that a flag names is
-// started with other settings.
+// Runs `chaos:test` against a server with one planted bug. It runs in a copy of the checkout, because a server that is
+// named by a flag would be started with different settings.
 import { execFile } from 'node:child_process';
 import { cp, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ async function copyWithRunner(): Promise<Copy> {
   const copy = await Copy.of(REPOSITORY);
   for (const name of await readdir(PACKAGES)) {
     const dist = join(PACKAGES, name, 'dist');
-    // Local nodes would start from this bundle, which has no bug.
+    // Do not copy the bundled command. Local nodes would start from it, and it does not contain the bug.
     const filter = (path: string): boolean => path !== join(dist, 'command');
     await cp(dist, join(copy.packages, name, 'dist'), { recursive: true, filter });
   }
@@ -35,7 +35,7 @@ async function runWith(copy: Copy, bug: Bug | undefined, seed: number, folder: s
   try {
     for (const { file, planted } of sources) await copy.write(file, planted);
     await promisify(execFile)(process.execPath, [join(copy.packages, 'kv-server', 'bundle.mjs')]);
-    // The bug is gone by the time that the run could be shrunk.
+    // Shrinking is not offered, because the bug has been removed from the copy by the time the run could be shrunk.
     const { shrink: _, ...outcome } = await runTestFile({
       cli: join(copy.packages, 'chaos', 'dist', 'cli.js'),
       seed,
@@ -47,7 +47,7 @@ async function runWith(copy: Copy, bug: Bug | undefined, seed: number, folder: s
   }
 }
 
-/** The subjects are the bugs of the lot, any others that are `named`, and the server as it is. */
+/** The subjects are the sampled bugs in `LOT`, any other bugs that are `named`, and the unmodified server. */
 export async function withOwnStore(
   { seeds, store, named }: { seeds: number; store: string; named: readonly string[] },
   measure: (subjects: readonly Subject[]) => Promise<void>,

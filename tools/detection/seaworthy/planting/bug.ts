@@ -1,6 +1,6 @@
 /** A change of one source file. `find` must occur in it exactly once. */
 export interface Edit {
-  /** Below `packages/`. */
+  /** Relative to `packages/`. */
   readonly file: string;
   readonly find: string;
   readonly replace: string;
@@ -13,7 +13,7 @@ export interface Bug {
   readonly edits: readonly Edit[];
 }
 
-/** Changes the source of one file. Throws unless every text that is to be found is there exactly once. */
+/** Applies the edits to the source of one file. Throws unless the `find` text of every edit occurs exactly once. */
 export function plant(source: string, id: string, edits: readonly Edit[]): string {
   let planted = source;
   for (const { file, find, replace } of edits) {

@@ -26,12 +26,12 @@ export async function bundle({ packages, entry, outfile, bug }: BundleOptions): 
     format: 'esm',
     target: 'node20',
     conditions: ['@seaworthy/source'],
-    // Some of what is bundled is CommonJS and calls `require` for Node's own modules.
+    // Some of the bundled code is CommonJS, and calls `require` for Node's built-in modules.
     banner: {
       js: "import { createRequire as __createRequire } from 'node:module'; const require = __createRequire(import.meta.url);",
     },
     define: { SEAWORTHY_VERSION: '"0.0.0-bundled"' },
-    // `ws` uses these where they are installed, and does without otherwise.
+    // `ws` uses these optional packages if they are installed, and works without them otherwise.
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'error',
     plugins: bug === null ? [] : [planting(packages, bug, planted)],

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 const LEFT_OUT = new Set(['node_modules', 'dist', 'bundle', 'coverage', 'store', '.git', '.nx']);
 const SCOPE = '@seaworthy';
 
-/** A copy of the sources of the repository, in which bugs are planted while the repository itself stays as it is. */
+/** A copy of the repository's sources, in which bugs can be planted without changing the repository itself. */
 export class Copy {
   readonly root: string;
   /** The directory of all packages. */
@@ -16,7 +16,10 @@ export class Copy {
     this.packages = join(root, 'packages');
   }
 
-  /** The copy's packages resolve each other within the copy, and all dependencies in the repository. */
+  /**
+   * Makes a copy whose packages resolve each other within the copy, and resolve all other dependencies in the original
+   * repository.
+   */
   static async of(repository: string): Promise<Copy> {
     const copy = new Copy(await realpath(await mkdtemp(join(tmpdir(), 'seaworthy-copy-'))));
     try {
@@ -43,7 +46,7 @@ export class Copy {
     await symlink(join(from, SCOPE, 'test-support'), join(to, SCOPE, 'test-support'), 'junction');
   }
 
-  /** `file` is below the packages. */
+  /** `file` is relative to `packages/`. */
   async write(file: string, text: string): Promise<void> {
     await writeFile(join(this.packages, ...file.split('/')), text);
   }

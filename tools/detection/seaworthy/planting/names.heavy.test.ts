@@ -15,11 +15,17 @@ const UNKNOWN_NAME = new Set([2304, 2305, 2339, 2551, 2552, 2662, 2663, 2724, 18
 
 interface PlantedFile {
   readonly text: string;
-  /** Whether a name is the bug's to answer for: its edits of this file use it, and those of other files do not add it. */
+  /**
+   * Whether the bug is responsible for a name. That is the case if its edits of this file use the name, and its edits
+   * of other files do not add the name.
+   */
   readonly uses: (name: string) => boolean;
 }
 
-/** Each changed file, under the path of a sibling of its original, so that one program can hold all bugs. */
+/**
+ * Returns each changed file under a new name in the folder of its original, so that one TypeScript program can hold all
+ * bugs.
+ */
 function plantAll(bugs: readonly Bug[]): Map<string, PlantedFile> {
   const planted = new Map<string, PlantedFile>();
   for (const { id, edits } of bugs) {
@@ -59,12 +65,13 @@ function unknownNames(planted: ReadonlyMap<string, PlantedFile>): string[] {
   );
 }
 
-// After a rename, a bug that uses the old name would throw, and so be caught without testing anything.
+// After a rename, a bug that still uses the old name would throw an error. It would then count as caught without having
+// tested anything.
 it('no planted bug uses a name that does not exist', () => {
   expect(unknownNames(plantAll([...PLANTED_BUGS, ...Object.values(MUTANTS)]))).toEqual([]);
 });
 
-it('finds a name that does not exist', () => {
+it('the check for unknown names reports a bug that calls a missing function', () => {
   const edits = [
     { file: 'client/src/util/slab.ts', find: 'export class', replace: 'renamedAway();\nexport class' },
   ];

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { plant, type Bug } from './bug.ts';
 
 interface PlantedSource {
-  /** Below `packages/`. */
+  /** Relative to `packages/`. */
   readonly file: string;
   readonly original: string;
   readonly planted: string;

@@ -2,7 +2,7 @@ import type { Bug } from '../planting/bug.ts';
 
 /** A bug that was fixed. Its edits undo the fix, and its test must then fail. */
 export interface Regression extends Bug {
-  /** Below `packages/`. */
+  /** Relative to `packages/`. */
   readonly testFile: string;
   /** A part of the test's title. */
   readonly test: string;

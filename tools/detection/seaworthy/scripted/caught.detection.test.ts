@@ -88,7 +88,7 @@ async function runMutant(mutant: Bug | null, play: Play): Promise<RunOutcome> {
   return await run(seaworthyServer({ program }), makeSeaworthyClient, play);
 }
 
-/** The functions of the operations that explain the anomaly of `key`. */
+/** The `f` of each operation that explains the anomaly of `key`. */
 function named({ results, history }: RunOutcome, key: string): string[] {
   const indices = new Set(
     results.linearizability.anomalies.find((anomaly) => anomaly.key === key)?.operations,
@@ -130,8 +130,8 @@ describe('a run catches', () => {
   });
 });
 
-describe('a run finds nothing', () => {
-  it('wrong with the server as it is, under the same schedules', async () => {
+describe('a run against the unmodified server', () => {
+  it('finds no violation under the same schedules', async () => {
     const { results } = await runMutant(null, PLAYS.all);
     expect(results.reasons).toEqual([]);
     expect(results.verdict).toBe('valid');

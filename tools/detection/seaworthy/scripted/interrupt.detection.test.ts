@@ -59,7 +59,7 @@ const flags = (): string[] => [
 ];
 
 describe('Ctrl-C', () => {
-  it('ends a run in the middle of a fault, and leaves its record but no process', async () => {
+  it('ends a run in the middle of a fault, keeps the files of the run, and leaves no process behind', async () => {
     const running = start(...flags());
     await running.printed(/fault 1 of .*\| n\d paused/);
     running.child.kill('SIGINT');
@@ -77,7 +77,7 @@ describe('Ctrl-C', () => {
     for (const port of ports) expect(await isServed(port)).toBe(false);
   });
 
-  it('a second time ends it at once, and leaves no process either', async () => {
+  it('ends a run at once when it is pressed a second time, and leaves no process behind', async () => {
     const running = start(...flags());
     await running.printed(/3 nodes are running/);
     running.child.kill('SIGINT');

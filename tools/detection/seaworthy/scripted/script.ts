@@ -102,7 +102,7 @@ export type ScriptStep = (stage: ScriptContext) => Promise<void>;
 export function script(names: readonly string[], ...acts: readonly ScriptStep[]): Nemesis {
   return {
     names,
-    // The run lasts until the script has ended, however slow the machine is.
+    // Allow enough overtime for the script to finish, even on a slow machine.
     overtimeMs: 120_000,
     run: async (context) => {
       const stage = new ScriptContext(context);
@@ -116,11 +116,15 @@ async function reconnect({ environment }: ScriptContext, node: string): Promise<
   await environment.cut([]);
 }
 
-/** Isolates the leader and nearly stops its clocks, so that it still believes that it leads when it has a successor. */
+/**
+ * Isolates the leader and nearly stops its clocks, so that it still believes that it is the leader after a successor
+ * has been elected.
+ */
 async function makeStaleLeader(stage: ScriptContext): Promise<string> {
   const { environment, client } = stage;
   for (;;) {
-    // A leader that has served a read has committed an entry of its term, and needs no other node for that again.
+    // A leader that has served a read has committed an entry in its term, so it does not need the other nodes for that
+    // step again.
     const leader = await client.perform(() => stage.leader(), get(KEYS.majority));
     await environment.cut(stage.linksOf(leader));
     await environment.setClock(leader, { offsetMs: 0, rate: 0.01, clocks: 'wall-and-monotonic' });
@@ -130,7 +134,7 @@ async function makeStaleLeader(stage: ScriptContext): Promise<string> {
   }
 }
 
-/** An isolated leader and its successor are each asked to write a key, which is read at the other. */
+/** Asks an isolated leader and its successor to write one key each, and reads each key from the other node. */
 export const isolateLeader: ScriptStep = async (stage) => {
   const { client } = stage;
   const leader = await makeStaleLeader(stage);
@@ -147,11 +151,11 @@ export const isolateLeader: ScriptStep = async (stage) => {
   await stage.leader();
 };
 
-/** Followers die right after an election, and come back within the same term. */
+/** Kills followers right after an election, and restarts them within the same term. */
 export const restartVoters: ScriptStep = async (stage) => {
   const leader = await stage.leader();
-  // A leader of five has the votes of two of its four followers, so any three followers include one of its
-  // voters.
+  // In a cluster of five, the leader has the votes of at least two of its four followers. Any three followers therefore
+  // include one that voted for it.
   for (const follower of stage.others(leader).slice(0, 3)) {
     await stage.fault('kill', [follower], {
       inject: () => stage.environment.kill(follower),

@@ -6,7 +6,7 @@ import { poll } from '../../../../packages/chaos/src/util/retry.ts';
 
 /** The workload's processes have lower numbers. */
 const FIRST_PROCESS = 1_000_000;
-/** A correct leader that is isolated never answers, so each operation there takes this long. */
+/** A correct leader never answers while it is isolated, so each operation that is sent to it takes this long. */
 const TIMEOUT_MS = 5000;
 
 /** Sends single operations to chosen nodes, and records them in the history of the run. */
@@ -21,7 +21,8 @@ export class ScriptedClient {
   /** Sends the operation once, and returns whether it succeeded. */
   async attempt(node: string, invocation: Invocation): Promise<boolean> {
     const { environment, recorder, signal } = this.#context;
-    // A process must not go on after an unknown outcome, so each operation has its own.
+    // A process must not continue after an operation with an unknown outcome, so each operation gets a new process
+    // number.
     const process = this.#nextProcess++;
     const nodes = environment.nodes.filter(({ id }) => id === node);
     const client = new HttpClient();

@@ -46,7 +46,7 @@ export default defineConfig({
     ['style', {}, readFileSync(join(ROOT, 'tools', 'docs', 'site', 'layout.css'), 'utf8')],
   ],
   markdown: { anchor: { slugify: slugOf }, attrs: { disable: true }, config: asOnGitHub },
-  // The build puts the API reference and the report there.
+  // The build puts the API reference and the report into this folder.
   vite: { publicDir: join(STORE, 'public'), build: { chunkSizeWarningLimit: 4_000 } },
   themeConfig: {
     nav: [

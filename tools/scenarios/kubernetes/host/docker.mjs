@@ -1,6 +1,6 @@
 import { run } from '../commands.mjs';
 
-/** What tools/offline-base-image.sh makes on a machine without a container registry. */
+/** The image that tools/offline-base-image.sh builds on a machine without a container registry. */
 const OFFLINE_BASE = 'seaworthy-base:bookworm';
 
 export const docker = (...args) => run('docker', args);

@@ -11,8 +11,8 @@ const REPOSITORY = 'seaworthy-server';
 export const BUNDLE = 'packages/kv-server/bundle';
 
 /**
- * Gives the node the image of this checkout, and of the checkout `from` if there is one. Resolves to tags of
- * `seaworthy-server`: `current`, `next` for the same image under another name, and `released`.
+ * Loads the image of this checkout into the node, and also the image of the checkout `from` if that is given. Resolves
+ * to three tags of `seaworthy-server`: `current`, `next` (the same image under another name), and `released`.
  */
 export async function loadImages(node, from) {
   const current = await loadImage(node, ROOT);
@@ -28,13 +28,13 @@ export async function loadImages(node, from) {
   return { repository: REPOSITORY, current, next, released };
 }
 
-/** containerd knows an image only by its name with a registry. */
+/** Adds the registry to an image's name, because containerd knows images only by their fully qualified names. */
 function qualified(image) {
   if (!image.includes('/')) return `docker.io/library/${image}`;
   return /^[^/]*[.:]/.test(image) ? image : `docker.io/${image}`;
 }
 
-/** The tag is a hash of the build context, so a node that is reused gets each image once. */
+/** The tag is a hash of the build context, so a node that is reused has to load each image only once. */
 async function loadImage(node, checkout) {
   if (!existsSync(join(checkout, BUNDLE, 'seaworthy-server.mjs')))
     throw new UsageError(`expected a bundle in ${checkout}: run node packages/kv-server/bundle.mjs there`);

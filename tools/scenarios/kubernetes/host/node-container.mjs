@@ -9,14 +9,15 @@ import { ROOT } from './prerequisites.mjs';
 
 const CONTEXT = join(ROOT, 'tools/scenarios/kubernetes/node');
 
-// Less than --privileged: no network, no devices of the machine, and /sys stays read-only. start.sh does the rest.
+// These settings grant less than --privileged: the container has no network and none of the machine's devices, and /sys
+// stays read-only. start.sh does the rest of the setup.
 const CONFINEMENT = [
   ...['--network', 'none', '--cgroupns', 'private', '--memory', '6g'],
   ...['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE', 'DAC_READ_SEARCH'].flatMap((name) => ['--cap-add', name]),
   ...['seccomp', 'apparmor', 'systempaths'].flatMap((name) => ['--security-opt', `${name}=unconfined`]),
 ];
 
-/** The container that holds a whole Kubernetes of one node. */
+/** The container that holds a complete single-node Kubernetes cluster. */
 export class NodeContainer {
   name = 'seaworthy-kubernetes';
 

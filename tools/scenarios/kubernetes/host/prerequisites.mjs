@@ -6,7 +6,7 @@ import { run } from '../commands.mjs';
 
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 
-/** The packages of conda-forge, by a program of each. */
+/** Maps each required program to the conda-forge package that provides it. */
 const PACKAGE_OF = {
   'kube-apiserver': 'kubernetes-server=1.34',
   kubelet: 'kubernetes-node=1.34',
@@ -31,7 +31,7 @@ export async function checkDocker() {
   }
 }
 
-/** Installs Kubernetes, Helm and CoreDNS in `directory`, unless they are there. */
+/** Installs Kubernetes, Helm and CoreDNS in `directory`, unless they are already installed there. */
 export async function installPrograms(directory) {
   if (Object.keys(PACKAGE_OF).every((program) => existsSync(join(directory, 'bin', program)))) return;
   const packages = Object.values(PACKAGE_OF);

@@ -1,4 +1,4 @@
-// Kubernetes takes minutes to start, so this tests what is copied into its node.
+// Kubernetes takes minutes to start, so this tests only the files that are copied into its node.
 import { join } from 'node:path';
 
 import { TestProcess } from '@seaworthy/test-support';
@@ -8,7 +8,7 @@ import { run } from '../commands.mjs';
 import { stage } from './run-scenarios.mjs';
 import { inTemporaryDirectory } from './temporary-directory.mjs';
 
-it('stages a runner and commands that start without the repository', () =>
+it('the staged runner and commands start without the repository', () =>
   inTemporaryDirectory(async (cwd) => {
     await stage(cwd);
     for (const name of ['seaworthy', 'seaworthy-server'])

@@ -11,8 +11,8 @@ import { ROOT } from './prerequisites.mjs';
 import { inTemporaryDirectory } from './temporary-directory.mjs';
 
 /**
- * Only the node reaches the pods, so the runner is bundled and run there, beside the chart and the commands of this
- * checkout. Resolves to whether every scenario passed.
+ * The pods can be reached only from the node. The runner is therefore bundled and run on the node, together with the
+ * chart and the commands of this checkout. Resolves to whether every scenario passed.
  */
 export async function runScenarios(node, settings, signal) {
   const directory = `/var/lib/run-${process.pid}`;
@@ -25,10 +25,10 @@ export async function runScenarios(node, settings, signal) {
     const command = ['node', '--enable-source-maps', 'runner.mjs', JSON.stringify(settings)];
     const runner = spawn('docker', ['exec', '-i', '-w', directory, ...environment, node.name, ...command], {
       stdio: ['pipe', 'inherit', 'inherit'],
-      // Ctrl-C must not end it before the runner has removed its namespace.
+      // Detached, so that Ctrl-C does not end `docker exec` before the runner has removed its namespace.
       detached: true,
     });
-    // `docker exec` forwards no signal; the runner stops at the end of its input.
+    // `docker exec` does not forward signals, so the runner is stopped by closing its input.
     runner.stdin.on('error', () => undefined);
     signal.addEventListener('abort', () => runner.stdin.end());
     const [code] = await once(runner, 'exit');
@@ -39,7 +39,7 @@ export async function runScenarios(node, settings, signal) {
   }
 }
 
-/** Fills a directory with the runner, and with all that its scenarios read and run. */
+/** Fills a directory with the runner, and with all the files that its scenarios read and run. */
 export async function stage(directory) {
   await build({
     entryPoints: [join(ROOT, 'tools/scenarios/kubernetes/runner/main.mjs')],
@@ -49,9 +49,10 @@ export async function stage(directory) {
     format: 'esm',
     sourcemap: true,
     conditions: ['@seaworthy/source'],
-    // The runner needs only `until`; other parts of that package look for files of the repository when they are loaded.
+    // The runner needs only `until`. Other parts of that package would look for files of the repository when they are
+    // loaded.
     alias: { '@seaworthy/test-support': join(ROOT, 'tools/test-support/src/until.ts') },
-    // `ws` is CommonJS, and uses the two packages below only where they are installed.
+    // `ws` is CommonJS, and uses the two packages below only if they are installed.
     banner: { js: "const require = (await import('node:module')).createRequire(import.meta.url);" },
     external: ['bufferutil', 'utf-8-validate'],
     logLevel: 'error',

@@ -1,4 +1,4 @@
-// The clients of the writer. All take the options of the client library, with one URL as `endpoints`.
+// The clients that the writer uses. All of them accept the options of the client library, with one URL as `endpoints`.
 import http from 'node:http';
 import https from 'node:https';
 import { text } from 'node:stream/consumers';
@@ -19,7 +19,7 @@ export async function withClient(options, use) {
   }
 }
 
-/** Finds the leader, and retries until its timeout. */
+/** A client that uses the library, which finds the leader and retries until its timeout. */
 export function libraryClient(options) {
   const kv = createClient({ ...options, timeoutMs: TIMEOUT_MS });
   return { name: LIBRARY, write: (key, value) => kv.put(key, value), close: () => kv.close() };

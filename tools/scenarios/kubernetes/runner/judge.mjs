@@ -4,8 +4,8 @@ import { LIBRARY } from './clients.mjs';
 const MAX_GAP_MS = 15_000;
 
 /**
- * The promises that a scenario broke, as sentences. No scenario may lose a write; `promises` may add `available`,
- * for the client library, and `noFailedRequest`, for all clients.
+ * Returns a sentence for each promise that a scenario broke. Every scenario promises to lose no write. `promises` may
+ * add `available`, which applies to the client library, and `noFailedRequest`, which applies to all clients.
  */
 export function brokenPromises({ figures, lost }, promises = []) {
   const broken = [];

@@ -10,7 +10,10 @@ import { Release } from './release.mjs';
 const { names, images } = JSON.parse(process.argv[2]);
 const seconds = (ms, digits) => `${(ms / 1000).toFixed(digits)} s`;
 
-/** Resolves to the reasons why the scenario failed, and to the acknowledged keys that are lost, if they could be read. */
+/**
+ * Resolves to the reasons why the scenario failed, and, if the store could be read, to the acknowledged keys that were
+ * lost.
+ */
 async function attempt(scenario, release) {
   const errors = [];
   const record = (error) => void errors.push(error.stack);
@@ -71,5 +74,5 @@ for (const scenario of SCENARIOS.filter(({ name }) => names.includes(name))) {
 }
 stopKeepingLogs();
 console.log(failed.length === 0 ? 'Every promise was kept' : `Failed: ${failed.join(', ')}`);
-// Clients of a failed scenario may still be open.
+// Exit explicitly, because the clients of a failed scenario may still be open.
 process.exit(failed.length === 0 ? 0 : 1);

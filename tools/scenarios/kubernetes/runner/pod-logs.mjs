@@ -4,7 +4,10 @@ import { join } from 'node:path';
 const SOURCE = '/var/log/pods';
 const KEPT = '/var/log/kubernetes/pods';
 
-/** The kubelet deletes a pod's logs with the pod. This keeps a hard link to each, until the returned function is called. */
+/**
+ * The kubelet deletes a pod's logs together with the pod. This preserves the logs by making a hard link to each log
+ * file, until the returned function is called.
+ */
 export function keepPodLogs() {
   const timer = setInterval(() => linkLogs().catch(() => undefined), 2000);
   return () => clearInterval(timer);

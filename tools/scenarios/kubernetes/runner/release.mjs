@@ -18,7 +18,7 @@ export const isReady = ({ metadata, status }) =>
 
 /** A namespace for one scenario, and the cluster named `seaworthy` in it. */
 export class Release {
-  /** The runner checks what these wrote. */
+  /** The runner checks the writes of these writers. */
   writers = [];
   #options;
   #removal;
@@ -26,7 +26,7 @@ export class Release {
   constructor(namespace, images) {
     this.namespace = namespace;
     this.images = images;
-    /** The working directory of the commands. It has the repository's `docker`. */
+    /** The working directory of the commands. It contains the repository's `docker` folder. */
     this.directory = resolve(namespace);
     this.#options = {
       cwd: this.directory,
@@ -48,7 +48,7 @@ export class Release {
     await provideVolumes();
   }
 
-  /** Kills the pods, which would otherwise use their grace period. */
+  /** Removes the namespace. The pods are killed, because they would otherwise wait for their grace period. */
   remove() {
     return (this.#removal ??= this.#remove());
   }
@@ -77,14 +77,14 @@ export class Release {
     return this.run('helm', args);
   }
 
-  /** Runs commands as the manual writes them. */
+  /** Runs shell commands as they are written in the manual. */
   shell(script) {
     return this.run('bash', ['-euo', 'pipefail', '-c', script]);
   }
 
   async install(values = {}) {
     const { repository, current } = this.images;
-    // Five pods with the chart's request would not fit on two cores.
+    // Five pods with the chart's default CPU request would not fit on two cores.
     const defaults = { image: { repository, tag: current }, resources: { requests: { cpu: '50m' } } };
     const input = JSON.stringify({ ...defaults, ...values });
     await this.run('helm', ['install', NAME, 'docker/chart', '-f', '-'], input);
@@ -118,7 +118,10 @@ export class Release {
     return api('GET', `/apis/apps/v1/namespaces/${this.namespace}/statefulsets/${NAME}`);
   }
 
-  /** Options for the client library: the Service, with the authority and root's password if the pods have them. */
+  /**
+   * Options for the client library: the address of the Service, and the CA certificate and root's password if the pods
+   * have them.
+   */
   async clientOptions() {
     const { volumes } = (await this.#statefulSet()).spec.template.spec;
     const read = async (volume, key) => {
@@ -149,7 +152,7 @@ export class Release {
     return waitFor('a leader', async () => (await this.members()).find(({ leader }) => leader)?.name);
   }
 
-  /** Waits until `replicas` pods are updated and ready, and are exactly the voters. */
+  /** Waits until `replicas` pods are updated and ready, and the voters of the cluster are exactly those pods. */
   async untilHealthy() {
     await waitFor('a healthy cluster', async () => {
       const { metadata, spec, status } = await this.#statefulSet();
@@ -171,7 +174,7 @@ export class Release {
     });
   }
 
-  /** The process ids of the servers in these pods, for those that run. */
+  /** The process ids of the running servers in these pods. */
   async processesOf(names) {
     const tasks = (await run('ctr', ['tasks', 'ls'])).split('\n').map((line) => line.split(/\s+/));
     return (await this.pods())
@@ -182,10 +185,10 @@ export class Release {
       .map(([, pid]) => Number(pid));
   }
 
-  /** Ends pods at one moment and without a shutdown, as the loss of their machines would. */
+  /** Kills the pods simultaneously and without a graceful shutdown, as the loss of their machines would. */
   async destroyPods(names) {
     const pids = await this.processesOf(names);
-    // A server that was killed before its pod is deleted would be restarted.
+    // Only stop the servers for now. If a server were killed before its pod is deleted, it would be restarted.
     signalAll(pids, 'SIGSTOP');
     try {
       for (const name of names)

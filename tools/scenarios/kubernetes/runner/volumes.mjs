@@ -4,10 +4,10 @@ import { mkdir, rm } from 'node:fs/promises';
 import { api, ignoreNotFound } from './api.mjs';
 
 const VOLUMES = '/api/v1/persistentvolumes';
-/** More than any scenario claims. */
+/** More volumes than any scenario claims. */
 const SPARE = 12;
 
-/** Stands in for a provisioner: deletes the volumes that were released, and makes empty ones. */
+/** Acts as a volume provisioner: it deletes the volumes that were released, and creates empty volumes. */
 export async function provideVolumes() {
   const { items } = await api('GET', VOLUMES);
   for (const { metadata, spec, status } of items) {

@@ -1,6 +1,9 @@
 import { until } from '@seaworthy/test-support';
 
-/** `until` for a cluster: on a busy machine a pod can take minutes, and a probe may fail while things change. */
+/**
+ * `until` with defaults for a Kubernetes cluster. On a busy machine, a pod can take minutes to start, and a probe may
+ * fail while the cluster changes.
+ */
 export function waitFor(what, probe, options = {}) {
   return until(what, probe, { timeoutMs: 420_000, intervalMs: 1000, retryOnError: true, ...options });
 }

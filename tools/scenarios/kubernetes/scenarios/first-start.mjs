@@ -66,7 +66,8 @@ export const backupAndRestore = {
     await release.untilHealthy();
     assert.deepEqual(await waitFor('the keys', () => release.withClient(keysOf)), ['before']);
 
-    // Three pods at once, which keep `restore`: the one that restored must not do so again.
+    // Start three pods at once, and leave the value `restore` set. The pod that has restored the backup must not
+    // restore it again later.
     await release.shell(`
       helm uninstall seaworthy --cascade foreground --wait
       kubectl delete pvc data-seaworthy-{0,1,2}`);

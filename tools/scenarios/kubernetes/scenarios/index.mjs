@@ -8,7 +8,7 @@ import { hungPod, rollingUpdate } from './updates.mjs';
 
 /**
  * A scenario is `{ name, promises?, skip?(), run(release) }`; see runner/release.mjs and runner/judge.mjs. The move
- * comes first, so that Seaworthy is the store of Kubernetes in all others.
+ * from etcd comes first, so that Kubernetes keeps its own state in Seaworthy during all other scenarios.
  */
 export const SCENARIOS = [
   moveFromEtcd,

@@ -1,6 +1,6 @@
 import { waitFor } from '../runner/wait.mjs';
 
-/** A claim that is deleted stays until its pod has gone. */
+/** A deleted volume claim remains until its pod is gone, so this does not wait. */
 const deleteClaims = (release, pods) =>
   release.kubectl('delete', 'pvc', ...pods.map((pod) => `data-${pod}`), '--wait=false');
 

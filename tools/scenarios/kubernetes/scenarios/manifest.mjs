@@ -23,7 +23,10 @@ export const manifest = {
   },
 };
 
-/** The pods that are replaced have no delay before they stop, so requests of plain clients may fail. */
+/**
+ * The pods of the released manifest stop without a delay when they are replaced, so requests of plain HTTP clients may
+ * fail.
+ */
 export const releasedManifest = {
   name: 'released-manifest',
   promises: ['available'],

@@ -27,7 +27,10 @@ function startDaemon(name, program, args) {
   return child.pid;
 }
 
-/** etcd would wait for its watches to end if it got SIGTERM. What it acknowledged is in its log. */
+/**
+ * Uses SIGKILL, because after SIGTERM etcd would wait for its watches to end. All writes that it acknowledged are
+ * already in its log.
+ */
 async function kill(pid) {
   process.kill(pid, 'SIGKILL');
   await waitFor('etcd to end', () => !existsSync(`/proc/${pid}`), { intervalMs: 50 });
@@ -49,14 +52,17 @@ async function takeLastSnapshot(release) {
 async function startSeaworthy(release) {
   const node = ['--node-id', 'store', '--data-dir', DATA];
   await release.run('seaworthy-server', ['restore', 'snapshot.db', ...node]);
-  // The store outlives the directory of this run.
+  // Copy the program elsewhere, because the store outlives the directory of this run.
   const program = `${STATE}/seaworthy-server.mjs`;
   await copyFile('bin/seaworthy-server.mjs', program);
   const addresses = ['--listen-clients', STORE, '--listen-peers', '127.0.0.1:2380'];
   startDaemon('store', process.execPath, [program, ...node, ...addresses]);
 }
 
-/** Reads objects one by one: the API server answers lists from its cache, but this from the store. */
+/**
+ * Reads the objects one by one, because the API server answers lists from its cache, but reads single objects from the
+ * store.
+ */
 async function readEach(paths) {
   const objects = new Map();
   for (const path of paths) objects.set(path, await api('GET', path));
@@ -81,7 +87,7 @@ function configMapWriter(path) {
   return new Writer([{ name: 'API server', write }], read);
 }
 
-/** Collects the names of new objects through one watch, which is never opened again. */
+/** Collects the names of new objects through a single watch, which is not reopened if it ends. */
 async function watchNames(path, signal) {
   const seen = { names: [], end: undefined };
   const { metadata } = await api('GET', path);
@@ -135,7 +141,8 @@ export const moveFromEtcd = {
     assert.deepEqual(await readEach(paths), before, 'objects or their resourceVersions have changed');
     await assertWatchWentOn(seen, writer.acknowledgedKeys);
     watching.abort();
-    // This takes the controllers, the scheduler and the kubelet, each with the watches that it had before.
+    // Scaling needs the controllers, the scheduler and the kubelet, each of which still uses its watches from before
+    // the move.
     await release.shell('kubectl scale deployment/idle --replicas=2; kubectl rollout status deployment/idle');
     await assertLargestConfigMap(configMaps);
   },

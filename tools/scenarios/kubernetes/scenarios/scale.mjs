@@ -34,7 +34,7 @@ export const scale = {
       await release.kubectl('scale', 'statefulset/seaworthy', `--replicas=${replicas}`);
       await release.untilHealthy();
     }
-    // kubectl now owns the field, and the release still has five.
+    // kubectl now owns the field `replicas`, while the Helm release still specifies five replicas.
     await release.helm('upgrade', 'seaworthy', 'docker/chart', '--reuse-values', '--force-conflicts');
     await release.untilHealthy();
     assert.equal((await release.pods()).length, 5);

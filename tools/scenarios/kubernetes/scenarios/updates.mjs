@@ -22,7 +22,8 @@ export const hungPod = {
   async run(release) {
     await release.install();
     await release.startWriter();
-    // The controller replaces pods from the highest ordinal down, without looking at the lower ones.
+    // The controller replaces pods from the highest ordinal down, without checking the health of the pods with lower
+    // ordinals.
     const [hung] = await release.processesOf(['seaworthy-0']);
     const healthy = await release.processesOf(['seaworthy-1', 'seaworthy-2']);
     process.kill(hung, 'SIGSTOP');

@@ -1,4 +1,4 @@
-// A thread with another client, whose small requests must all succeed at their first attempt.
+// A thread with a separate client, whose small requests must all succeed at the first attempt.
 import { once } from 'node:events';
 import * as http from 'node:http';
 import * as https from 'node:https';

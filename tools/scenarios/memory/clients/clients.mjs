@@ -1,4 +1,5 @@
-// Puts every load on one server through every API, in an order and at sizes that the seed decides, beside another client.
+// Runs every load against one server through every API, while a bystander client keeps sending requests. The seed
+// decides the order and the sizes of the loads.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -11,7 +12,7 @@ import { APIS } from './connections.mjs';
 import { LISTED, LOADS, LONGEST_SUFFIX, VALUE } from './loads.mjs';
 import { LimitedServer } from './server.mjs';
 
-/** `steps` selects by names such as "grpc fan-out". Throws at the first step that fails. */
+/** The pattern `steps` selects steps by names such as "grpc fan-out". Throws at the first step that fails. */
 export async function clients({ seed, steps, say, ...options }) {
   const random = new SeededRandom(seed);
   const between = (least, most) => least + (random.uint32() % (most - least + 1));

@@ -1,5 +1,5 @@
-// One raw connection to each API, with the same methods. It counts the bytes that arrive and parses nothing, so that hundreds
-// of them read faster than the server writes.
+// A raw connection class for each API, all with the same methods. A connection only counts the bytes that arrive, and
+// parses nothing, so that hundreds of connections can read faster than the server writes.
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
@@ -161,7 +161,9 @@ export class Grpc extends Connection {
     this.stream('KV/Txn')?.end(framed(casRequest(bytesOf(key), bytesOf('x'), bytesOf('y'))));
   }
 
-  /** As a program does that takes no messages from its library, which still reads the socket. */
+  /**
+   * Imitates a program that stops consuming messages from its gRPC library, while the library keeps reading the socket.
+   */
   stopReading() {
     this.#stallsStreams = true;
     this.#watches?.pause();
@@ -172,7 +174,7 @@ export class Grpc extends Connection {
   }
 }
 
-/** A connection to which requests are written as text, one behind the other. */
+/** A connection to which requests are written as text, one after another. */
 class Text extends Connection {
   constructor(socket) {
     super(socket);
@@ -182,7 +184,7 @@ class Text extends Connection {
     this.write = (text) => socket.write(text);
   }
 
-  /** The server closes a connection that sends no first request within seconds. */
+  /** Sends a first request, because the server closes a connection that sends no request within a few seconds. */
   kept() {
     this.request('/livez');
     return this;
@@ -194,7 +196,7 @@ class Text extends Connection {
     this.write(`${head}content-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
   }
 
-  /** A node that is short of memory may refuse a long answer, and its client then asks again. */
+  /** Repeats a request until it is served. A node that is short of memory may refuse a request with a long answer. */
   insist(path, json) {
     this.onBusy = () => setTimeout(() => this.request(path, json), RETRY_MS);
     this.request(path, json);

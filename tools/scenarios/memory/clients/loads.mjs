@@ -1,4 +1,5 @@
-// What the clients of one API do to a server. Each load resolves with a remark, and leaves its connections to its caller.
+// The loads that the clients of one API put on a server. Each load resolves with a remark for the report, and leaves
+// its connections open for the caller to close.
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 
@@ -7,24 +8,27 @@ import { inMib, until } from '@seaworthy/test-support';
 export const VALUE = 'v'.repeat(1_000_000);
 export const LISTED = { keys: 10_000, value: 'l'.repeat(2_000) };
 const MAX_WATCHERS = 700;
-/** A key that ends so is in the range of every watcher of its step. */
+/** A key with this suffix is in the range of every watcher of its step. */
 export const LONGEST_SUFFIX = 'k'.repeat(MAX_WATCHERS);
-/** The server drops readers after 5 s, and then serves the next ones. */
+/** The server drops clients that do not read after 5 s, and then serves the next clients. */
 const UNREAD_MS = 8_000;
 const QUIET_MS = 1_500;
-/** Idle watches get notices of progress. */
+/** The threshold is above zero, because idle watches still receive progress notifications. */
 const QUIET_BYTES = 65_536;
 const TIMEOUT_MS = 240_000;
 
 export const LOADS = {
-  /** Each watcher has a range of its own, or all have the same. All read at full speed, and must get the event. */
+  /**
+   * Either each watcher has its own range, or all watchers have the same range. All of them read at full speed, and
+   * must receive the event.
+   */
   async 'fan-out'(place) {
     const { watchers, key } = await watchOneKey(place);
     await place.kv.put(key, VALUE);
     return await untilServed(watchers);
   },
 
-  /** As after a failover, all watchers begin at a revision that has passed. */
+  /** All watchers begin at a past revision, as they do after a failover. */
   async 'catch-up'({ open, between, name, kv }) {
     const watchers = await open(between(500, MAX_WATCHERS));
     const { revision } = await kv.put(name + LONGEST_SUFFIX, VALUE);
@@ -63,14 +67,17 @@ export const LOADS = {
     return `${connections.length} connections read ${inMib(await untilQuiet(connections))}`;
   },
 
-  /** etcd's API answers with all keys, and the others with a page. */
+  /** etcd's API answers with all keys, and the other APIs answer with one page. */
   async lists({ open, between, listsAll }) {
     const connections = await open(between(40, 60));
     for (const connection of connections) connection.list('list');
     return await untilServed(connections, listsAll ? LISTED.keys * LISTED.value.length : VALUE.length);
   },
 
-  /** Many watches on few connections, or many connections, and then an event for all of them. */
+  /**
+   * Opens many watches, on a few connections if the API multiplexes them, and otherwise on many connections. Then it
+   * causes an event for all watches.
+   */
   async 'small objects'({ open, kv, name }) {
     const [{ isMultiplexed }] = await open(1);
     const connections = await open(isMultiplexed ? 100 : 8_000);
@@ -105,7 +112,7 @@ async function untilServed(connections, bytes = VALUE.length) {
   return `all ${connections.length} clients got ${inMib(bytes)}`;
 }
 
-/** Waits until hardly any bytes arrive, and resolves with their number. */
+/** Waits until hardly any bytes arrive, and resolves with the number of bytes received. */
 async function untilQuiet(connections) {
   const sum = () => connections.reduce((total, { bytes }) => total + bytes, 0);
   const isQuiet = async () => {

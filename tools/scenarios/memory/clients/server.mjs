@@ -13,7 +13,10 @@ export function nodeOf(major) {
   return execFileSync('npm', args, { encoding: 'utf8' }).trim();
 }
 
-/** One server in a container with a memory limit. It is on the host's network, since Docker's proxy would read for its clients. */
+/**
+ * One server in a container with a memory limit. It uses the host's network, because Docker's proxy would keep reading
+ * on behalf of clients that have stopped reading.
+ */
 export class LimitedServer {
   #id;
 
@@ -60,7 +63,7 @@ export class LimitedServer {
     return Number(new RegExp(`^seaworthy_${name} (\\S+)`, 'm').exec(body)?.[1]);
   };
 
-  /** The most resident memory so far. Fails if the server has ended. */
+  /** The peak resident memory so far. Fails if the server has exited. */
   async peakBytes() {
     const format =
       '{{.State.Pid}} {{if .State.OOMKilled}}out of memory{{else}}exit code {{.State.ExitCode}}{{end}}';

@@ -7,7 +7,7 @@ import {
 } from 'node:http2';
 import { Readable } from 'node:stream';
 
-/** Each message follows a flag for compression and its length. */
+/** Each message is preceded by a compression flag and its length. */
 const PREFIX_BYTES = 5;
 
 export interface GrpcOptions {
@@ -17,7 +17,7 @@ export interface GrpcOptions {
   readonly idleMs?: number;
 }
 
-/** gRPC calls whose messages are bytes, on Node's HTTP/2. It connects on demand. */
+/** A gRPC client whose messages are raw bytes, built on Node's HTTP/2. It connects on demand. */
 export class GrpcClient {
   /** etcd's token, which is sent with every call. */
   token: string | undefined;
@@ -71,15 +71,21 @@ export class GrpcClient {
     const session = connect(`http://${this.#endpoint}`, options, () => {
       if (windowBytes !== undefined && !session.destroyed) session.setLocalWindowSize(windowBytes);
     });
-    // Its open calls report the error.
+    // A session error can be ignored here, because the session's open calls report it.
     return (this.#session = session.on('error', () => undefined));
   }
 }
 
-/** One call, as a stream of its responses. Unless its status is OK, it fails with an error whose `code` is that status. */
+/**
+ * One call, as a stream of its responses. If the call's gRPC status is not OK, the stream fails with an error whose
+ * `code` is that status.
+ */
 class GrpcStream extends Readable {
   readonly #stream: ClientHttp2Stream;
-  /** The beginning of the next message, and the length at which that message can be complete. */
+  /**
+   * The pieces of the next message that have arrived, their total length, and the length that is needed before the
+   * message can be complete.
+   */
   #pieces: Buffer[] = [];
   #length = 0;
   #needed = PREFIX_BYTES;
@@ -134,7 +140,7 @@ class GrpcStream extends Readable {
       if (!this.push(bytes.subarray(PREFIX_BYTES, this.#needed))) this.#stream.pause();
       bytes = bytes.subarray(this.#needed);
     }
-    // A view would keep the messages before it alive, and the leak test measures this process too.
+    // Copy the bytes. A view would keep the earlier messages alive, and the leak test measures this process too.
     this.#pieces = [Buffer.alloc(bytes.length, bytes)];
     this.#length = bytes.length;
   }

@@ -3,12 +3,15 @@ import { Agent, request, type IncomingMessage } from 'node:http';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 
-/** HTTP requests with JSON bodies, which throw unless they succeed. `fetch` would need much more CPU time. */
+/**
+ * Sends HTTP requests with JSON bodies, and throws if a request does not succeed. It avoids `fetch`, which would need
+ * much more CPU time.
+ */
 export class HttpClient {
   /** Sent with every request. */
   readonly headers: Record<string, string>;
   readonly #endpoint: string;
-  // Only with a timeout does the agent drop an idle connection before the server does.
+  // The agent needs a timeout in order to close an idle connection before the server does.
   readonly #agent = new Agent({ keepAlive: true, timeout: 60_000 });
 
   constructor(endpoint: string, headers: Readonly<Record<string, string>> = {}) {

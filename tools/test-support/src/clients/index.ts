@@ -1,5 +1,5 @@
-// Small clients of the server's protocols, for the benchmarks and the scenarios. None of them retries, so that a failure
-// is seen. They import no package of the product, since those depend on this one.
+// Small clients for the server's protocols, for the benchmarks and the scenarios. They never retry, so that every
+// failure is visible. They import no package of the product, because those packages depend on this package.
 export { framed, GrpcClient } from './grpc.ts';
 export { HttpClient } from './http.ts';
 export { LineClient } from './lines.ts';

@@ -13,13 +13,13 @@ export class LineClient {
   readonly #login: object | undefined;
   #connection: Connection | undefined;
 
-  /** `login` has the fields of the request `login`, with which each connection then begins. */
+  /** `login` holds the fields of the `login` request. If it is given, each connection begins with that request. */
   constructor(port: number, login?: object) {
     this.#port = port;
     this.#login = login;
   }
 
-  /** Sends a request, also while others are in flight, and throws if the response is an error. */
+  /** Sends a request, even while other requests are in flight, and throws if the response is an error. */
   async call<Answer>(op: string, fields?: object): Promise<Answer> {
     if (!this.#connection?.socket.writable) {
       this.#connection = new Connection(this.#port);
@@ -34,7 +34,8 @@ export class LineClient {
   }
 
   close(): void {
-    // A client that merely ends its side would still get the changes of its watches.
+    // Reset the connection, because a client that merely closes its own side would still receive the changes of its
+    // watches.
     if (this.#connection?.socket.writable) this.#connection.socket.resetAndDestroy();
   }
 }
@@ -43,7 +44,7 @@ class Connection {
   readonly socket: Socket;
   /** Responses come in the order of their requests. */
   readonly #waiting: ((line: Line) => void)[] = [];
-  /** The lines that answer no request, until {@link next} takes them. */
+  /** The lines that are not responses to a request. They are kept until {@link next} returns them. */
   readonly #unread: Line[] = [];
   #reader: ((line: Line) => void) | undefined;
 

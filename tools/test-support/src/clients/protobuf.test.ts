@@ -6,7 +6,7 @@ const bytes = (text: string): Buffer => Buffer.from(text);
 const hex = (buffer: Buffer): string => buffer.toString('hex');
 
 describe('requests', () => {
-  // By the encoding of Protocol Buffers, with the field numbers of etcd's rpc.proto.
+  // The expected bytes follow the encoding of Protocol Buffers, with the field numbers of etcd's rpc.proto.
   it.each([
     ['a put', putRequest(bytes('k'), bytes('v')), '0a016b120176'],
     ['a put with a long value', putRequest(bytes('k'), Buffer.alloc(300)), `0a016b12ac02${'00'.repeat(300)}`],

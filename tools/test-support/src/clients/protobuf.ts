@@ -4,13 +4,16 @@ const VARINT = 0;
 const BYTES = 2;
 const COMPARE_TARGET_VALUE = 3;
 
-/** It also takes a BigInt, because ids have 64 bits. */
+/** Also accepts a BigInt, because ids have 64 bits. */
 function varint(value: number | bigint): Buffer {
   if (value < SHORT.length) return SHORT[Number(value)] as Buffer;
   return encodeVarint(value);
 }
 
-/** Tags and lengths, encoded once: the load shares the cores with the servers. */
+/**
+ * Small numbers, such as tags and lengths, are encoded only once, because the load generator shares the cores with the
+ * servers.
+ */
 const SHORT = Array.from({ length: 2048 }, (_, value) => encodeVarint(value));
 
 function encodeVarint(value: number | bigint): Buffer {
@@ -58,7 +61,10 @@ export function pageRequest(key: Buffer, limit: number): Buffer {
   return Buffer.concat([bytesField(1, key), bytesField(2, Buffer.of(0)), numberField(3, limit)]);
 }
 
-/** Where the key has the value `expected`: writes `value`, reads the key and writes `other`. */
+/**
+ * A transaction that, if the key has the value `expected`, writes `value` to the key, reads the key, and writes `value`
+ * to the key `other`.
+ */
 export function transactionRequest(key: Buffer, expected: Buffer, value: Buffer, other: Buffer): Buffer {
   const compare = [numberField(2, COMPARE_TARGET_VALUE), bytesField(3, key), bytesField(7, expected)];
   return Buffer.concat([
@@ -82,7 +88,7 @@ export function watchRequest(prefix: Buffer): Buffer {
   return bytesField(1, Buffer.concat([bytesField(1, prefix), textField(2, endOf(prefix.toString()))]));
 }
 
-/** Compare and set: writes `value` where the key has the value `expected`, and reads the key where not. */
+/** Compare and set: writes `value` if the key has the value `expected`, and otherwise reads the key. */
 export function casRequest(key: Buffer, expected: Buffer, value: Buffer): Buffer {
   const compare = [numberField(2, COMPARE_TARGET_VALUE), bytesField(3, key), bytesField(7, expected)];
   return Buffer.concat([
@@ -92,7 +98,10 @@ export function casRequest(key: Buffer, expected: Buffer, value: Buffer): Buffer
   ]);
 }
 
-/** Whether a message has a value for `field` at its top: `succeeded` of a transaction and `kvs` of a range are both 2. */
+/**
+ * Whether a message has a value for the top-level field `field`. For example, `succeeded` of a transaction and `kvs` of
+ * a range are both field 2.
+ */
 export function hasField(message: Buffer, field: number): boolean {
   for (let at = 0; at < message.length;) {
     const tag = message[at++] as number;
@@ -103,7 +112,7 @@ export function hasField(message: Buffer, field: number): boolean {
   return false;
 }
 
-/** All values of `field` at the top of a message, which have a length. */
+/** All values of the top-level field `field` of a message. The field must be length-delimited. */
 export function fieldsIn(message: Buffer, field: number): Buffer[] {
   const found = [];
   for (let at = 0; at < message.length;) {
@@ -115,7 +124,7 @@ export function fieldsIn(message: Buffer, field: number): Buffer[] {
   return found;
 }
 
-/** The number in `field` of a message, as a BigInt; undefined where there is none. */
+/** The number in `field` of a message, as a BigInt. Undefined if the field is absent. */
 export function numberIn(message: Buffer, field: number): bigint | undefined {
   for (let at = 0; at < message.length;) {
     const tag = message[at++] as number;

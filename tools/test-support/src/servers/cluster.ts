@@ -10,7 +10,7 @@ export interface Cluster {
   readonly endpoints: readonly string[];
   /** Waits for a leader, and returns its position. */
   readonly leader: () => Promise<number>;
-  /** Starts a node again whose process has ended. */
+  /** Restarts a node whose process has exited. */
   readonly restart: (position: number) => ChildProcess;
   readonly stop: (signal?: NodeJS.Signals) => Promise<void>;
 }
@@ -20,7 +20,7 @@ export interface ClusterOptions {
   readonly nodes?: number;
   /** Further flags of each server. */
   readonly flags?: readonly string[];
-  /** Returns the port through which the other nodes reach a peer port, such as that of a proxy. */
+  /** Given a node's peer port, returns the port that the other nodes should dial, such as the port of a proxy. */
   readonly advertise?: (port: number) => Promise<number>;
 }
 

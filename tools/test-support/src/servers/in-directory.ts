@@ -19,7 +19,7 @@ export async function inDirectory<Result>(
   const directory = await mkdtemp(join(parent ?? tmpdir(), 'seaworthy-tools-'));
   const cleanUp = (): void => {
     killAll();
-    // A process that was just killed may still write a little.
+    // Retry, because a process that was just killed may still write to the directory.
     rmSync(directory, { recursive: true, force: true, maxRetries: 10 });
   };
   for (const [signal, code] of Object.entries(SIGNALS))

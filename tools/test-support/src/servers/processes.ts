@@ -1,5 +1,5 @@
-// Child processes whose output is not kept, unlike that of a `TestProcess`: reading it would cost CPU time during a
-// measurement.
+// Child processes whose output, unlike that of a `TestProcess`, is not collected. Reading the output would cost CPU
+// time during a measurement.
 import { fork, spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
 

@@ -25,9 +25,9 @@ interface Member {
 export interface ServerOptions {
   /** The built checkout whose server is started. Default: this one. */
   readonly checkout?: string;
-  /** A server's file to start instead, such as a bundle with a planted bug. */
+  /** A server program to start instead, such as a bundle with a planted bug. */
   readonly program?: string;
-  /** The program `node`. Default: the one that runs this process. */
+  /** The `node` executable. Default: the executable that runs this process. */
   readonly node?: string;
   readonly nodeFlags?: readonly string[];
   readonly flags?: readonly string[];
@@ -38,16 +38,19 @@ export interface ServerOptions {
 export interface ServersOptions extends ServerOptions, ClusterOptions {
   /** Whether the servers also listen for the line protocol. */
   readonly lines?: boolean;
-  /** Default: a leader. With access control, wait for `readiness`, since a node's status then needs a login. */
+  /**
+   * By default, the start waits for a leader. With access control, use `readiness`, because reading a node's status
+   * then needs a login.
+   */
   readonly waitFor?: 'leader' | 'readiness';
 }
 
 export interface Servers extends Cluster {
   /** Empty without the option `lines`. */
   readonly linePorts: readonly number[];
-  /** Starts a node again whose process has ended, from another built checkout if one is named. */
+  /** Restarts a node whose process has exited, from another built checkout if `checkout` is given. */
   readonly restart: (position: number, checkout?: string) => ChildProcess;
-  /** Starts a further node, which joins the cluster. Resolves once it votes. */
+  /** Starts an additional node, which joins the cluster. Resolves once the node is a voter. */
   readonly add: (timeoutSeconds: number) => Promise<void>;
 }
 

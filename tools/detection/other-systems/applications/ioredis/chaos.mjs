@@ -7,7 +7,7 @@ export default defineTest({
   nodes: { api: ['api'], worker: ['worker'], redis: ['redis'] },
   clientRoles: ['api'],
   client,
-  // A silent connection is given up after 15 s, and an attempt to replace it after 10 s.
+  // A silent connection times out after 15 s, and an attempt to reconnect times out after another 10 s.
   workload: { ...orders, convergenceMs: 30_000 },
   rate: 10,
 });

@@ -8,7 +8,7 @@ const store = connect();
 for (;;) {
   try {
     await store.brpoplpush('waiting', 'active', 2);
-    // After a crash or a lost answer, the list also has earlier orders.
+    // After a crash or a lost answer, the list also holds earlier orders.
     for (const order of await store.lrange('active', 0, -1)) {
       await callOutside(10);
       await store.sadd('shipped', order);

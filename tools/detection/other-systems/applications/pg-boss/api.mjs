@@ -1,7 +1,7 @@
 import { serve } from '../shared/service.mjs';
 import { boss, pool } from './boss.mjs';
 
-// By default a job is never retried, and that of a worker that crashed stays active for 15 minutes.
+// By default, a job is never retried, and the job of a crashed worker stays active for 15 minutes.
 const retries = { retryLimit: 100, retryDelay: 1, expireInSeconds: 15 };
 
 serve({

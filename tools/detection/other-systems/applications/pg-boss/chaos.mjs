@@ -7,7 +7,7 @@ export default defineTest({
   nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
   clientRoles: ['api'],
   client,
-  // The job of a worker that crashed must expire, and then be found by the maintenance.
+  // The job of a crashed worker must first expire, and then be found by the maintenance task.
   workload: workloads.set({ convergenceMs: 60_000 }),
   rate: 20,
 });

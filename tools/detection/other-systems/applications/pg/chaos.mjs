@@ -7,7 +7,8 @@ export default defineTest({
   nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
   clientRoles: ['api'],
   client,
-  // The orders that a vanished worker has locked are free after 10 s, and a silent connection is given up after as long.
+  // The orders that a lost worker has locked are released after 10 s, and a silent connection also times out after 10
+  // s.
   workload: { ...orders, convergenceMs: 30_000 },
   rate: 20,
 });

@@ -3,7 +3,10 @@ import pg from 'pg';
 import { postgres } from '../shared/connections.mjs';
 import { log } from '../shared/service.mjs';
 
-/** Before 8.0.3, pg connects only a socket that says it is closed, as a new one did up to Node.js 12. */
+/**
+ * Before 8.0.3, pg connects a socket only if its `readyState` is `closed`. New sockets had that state only up to
+ * Node.js 12.
+ */
 class Client extends pg.Client {
   constructor(options) {
     super({

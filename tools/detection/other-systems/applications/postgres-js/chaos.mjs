@@ -7,7 +7,7 @@ export default defineTest({
   nodes: { api: ['api'], worker: ['worker'], postgres: ['postgres'] },
   clientRoles: ['api'],
   client,
-  // A silent connection is given up after 10 s, and so may be the first attempt to replace it.
+  // A silent connection times out after 10 s, and the first attempt to reconnect may take another 10 s to time out.
   workload: { ...orders, convergenceMs: 30_000 },
   rate: 20,
 });

@@ -4,17 +4,17 @@ import { Mutex } from 'redis-semaphore';
 import { redis } from '../shared/connections.mjs';
 import { callOutside, log, serve } from '../shared/service.mjs';
 
-// The mutex does not catch the error of a refresh, which would end the process.
+// Retry without limit, because the mutex does not catch the error of a failed refresh, which would end the process.
 const store = new Redis({ ...redis, maxRetriesPerRequest: null }).on('error', log);
 
-// A holder may learn too late that its lock has expired, so Redis checks the lock as it writes.
+// The holder of a lock may learn too late that the lock has expired, so Redis checks the lock as part of the write.
 store.defineCommand('setIfHeld', {
   numberOfKeys: 2,
   lua: "return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('SET', KEYS[2], ARGV[2])",
 });
 
-// By default a replica that crashed blocks its documents for 10 s, far longer than a request may take, and a lost lock ends the
-// process. A short lock is refreshed often, so that a slow refresh does not lose it.
+// By default, a crashed replica blocks its documents for 10 s, which is far longer than a request may take, and losing
+// a lock ends the process. The shorter lock is refreshed often, so that one slow refresh does not let it expire.
 const options = { lockTimeout: 1000, refreshInterval: 100, onLockLost: log };
 
 const read = async ({ key }) => JSON.parse(await store.get(key)) ?? [];

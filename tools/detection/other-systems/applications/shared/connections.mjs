@@ -9,5 +9,5 @@ function stream() {
   return socket.setTimeout(10_000, () => socket.destroy(new Error('The connection was silent for 10 s.')));
 }
 
-/** Options of pg, whose own `query_timeout` leaves the connection open. */
+/** Options of pg. They use a socket timeout, because pg's own `query_timeout` leaves the connection open. */
 export const postgres = { host: 'postgres', user: 'postgres', stream };

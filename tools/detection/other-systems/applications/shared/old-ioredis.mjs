@@ -3,12 +3,12 @@ import Redis from 'ioredis';
 import { redis } from './connections.mjs';
 import { log } from './service.mjs';
 
-/** A client with the timeout of the socket, for which ioredis has no option before 5.4. */
+/** Creates a client with a socket timeout, for which ioredis has no option before 5.4. */
 export function connect(options) {
   const client = new Redis({ ...redis, ...options }).on('error', log);
   return client.on('connect', () => {
     const { stream } = client;
-    // The socket's own timeout would begin anew with each write.
+    // Use a separate timer, because each write would restart the socket's own timeout.
     const timer = setTimeout(
       () => stream.destroy(new Error('The connection was silent.')),
       redis.socketTimeout,

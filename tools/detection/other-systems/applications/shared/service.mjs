@@ -10,15 +10,15 @@ export const log = (error) => console.error(error.message);
 export const onShutdown = (step) => void shutdownSteps.push(step);
 
 process.on('SIGTERM', async () => {
-  // A step may wait for a dependency that is down.
+  // Limit the wait, because a shutdown step may hang on a dependency that is down.
   await Promise.race([Promise.allSettled(shutdownSteps.map((step) => step())), delay(SHUTDOWN_MS)]);
   process.exit();
 });
 
-/** Stands for the call of an outside service that is safe to repeat. */
+/** Imitates a call to an external service that is safe to repeat. */
 export const callOutside = (ms = 50) => delay(ms);
 
-/** Answers `POST /NAME` with the result of that handler, which gets the body. */
+/** Answers `POST /NAME` with the result of the handler `NAME`, which is called with the request body. */
 export function serve(handlers) {
   const server = createServer(async (request, response) => {
     const answer = (status, text) => {

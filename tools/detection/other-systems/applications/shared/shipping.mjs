@@ -1,4 +1,4 @@
-// The work of the workers that PostgreSQL notifies of orders.
+// The shipping logic shared by the workers that learn of orders through PostgreSQL notifications.
 import { setTimeout as delay } from 'node:timers/promises';
 
 import pg from 'pg';
@@ -8,7 +8,7 @@ import { callOutside, log, onShutdown } from './service.mjs';
 
 const pool = new pg.Pool(postgres).on('error', log);
 
-/** Takes the orders from the table, since a notification is lost while the worker is not connected. */
+/** Reads the orders from the table, because notifications are lost while the worker is disconnected. */
 async function shipAll() {
   try {
     const ids = (await pool.query('SELECT id FROM orders WHERE NOT shipped')).rows.map(({ id }) => id);

@@ -18,7 +18,10 @@ async function timeout() {
   throw new Error('PostgreSQL was silent for 5 s.');
 }
 
-/** Only the server enforces Slonik's own timeout of statements. An error makes the pool close the connection. */
+/**
+ * Adds a timeout on the client, because Slonik's own statement timeout is enforced only by the server. The error makes
+ * the pool close the connection.
+ */
 const withConnection = (use) => pool.connect((connection) => Promise.race([use(connection), timeout()]));
 
 serve({

@@ -1,4 +1,5 @@
-// One node as a process. Its argument is JSON: `{ id, nodes, cluster }`. It keeps its data in the working directory.
+// Runs one node as a process, which keeps its data in the working directory. The argument is JSON: `{ id, nodes,
+// cluster }`.
 import { appendFileSync, readFileSync, truncateSync } from 'node:fs';
 import { createServer as createHttpServer } from 'node:http';
 import { connect, createServer, type Socket } from 'node:net';
@@ -52,7 +53,7 @@ const node = startNode(
     random: Math.random,
     send,
     load,
-    // What the kernel has survives a kill, and the default faults include no power loss.
+    // No sync is needed: data in the kernel's cache survive a kill, and the default faults include no power loss.
     append: (record) => appendFileSync(FILE, `${JSON.stringify(record)}\n`),
     crash(reason) {
       process.stderr.write(`${reason}\n`);
@@ -66,7 +67,7 @@ function onLine(line: string): void {
   try {
     message = JSON.parse(line) as Message;
   } catch {
-    // A connection that breaks may end within a message.
+    // A broken connection may end in the middle of a message.
     return;
   }
   const link = links.get(message.from);

@@ -9,7 +9,7 @@ export interface RunningNode {
   status(): { readonly isLeader: boolean; readonly term: number };
 }
 
-/** Starts one node of the server on what its disk holds. */
+/** Starts one node of the server from the state on its disk. */
 export function startNode(settings: NodeSettings, ports: Ports): RunningNode {
   const replica = new Replica(settings, ports);
   const { id, defect } = settings;

@@ -1,4 +1,4 @@
-/** All that a node knows of the world, so that the same code runs as a process and in virtual time. */
+/** A node's whole interface to the outside world, so that the same code can run as a process and in virtual time. */
 export interface Ports {
   /** Monotonic milliseconds. */
   now(): number;
@@ -7,7 +7,7 @@ export interface Ports {
   random(): number;
   /** The message may be lost, delayed or overtaken. */
   send(to: string, message: Message): void;
-  /** All records that were appended, also before a restart. */
+  /** All records that were appended, including those from before a restart. */
   load(): readonly DiskRecord[];
   append(record: DiskRecord): void;
   /** Ends the process with an error. Nothing that the node does afterwards has an effect. */
@@ -21,13 +21,13 @@ export interface Command {
   readonly value?: unknown;
 }
 
-/** An HTTP status and a body. 409 promises that the command had no effect; 503 promises nothing. */
+/** An HTTP status and a body. 409 guarantees that the command had no effect. After 503, the outcome is unknown. */
 export interface Answer {
   readonly status: 200 | 409 | 503;
   readonly value: unknown;
 }
 
-/** A command, with the id by which the node that received it finds its client. */
+/** A command, with an id that lets the receiving node find the client that sent it. */
 export interface Proposal {
   readonly id: string;
   readonly command: Command;

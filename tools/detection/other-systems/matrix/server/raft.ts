@@ -6,19 +6,22 @@ import { isRead } from './state.ts';
 
 const TIMEOUTS_MS = { fast: 500, slow: 10_000, never: Infinity };
 const TIMEOUT_SPREAD_MS = 500;
-/** Two replicas that stood for election at every tick would split the vote for ever. */
+/**
+ * The chance that a replica campaigns at a tick. If two replicas campaigned at every tick, they would split the vote
+ * forever.
+ */
 const CAMPAIGN_CHANCE = 0.5;
 const MAX_BATCH = 500;
 
-/** Told of committed entries, in their order. */
+/** Receives the committed entries in order. */
 export interface Applier {
   apply(entry: Entry): void;
-  /** Applied entries were replaced, which only a defect causes. All entries are applied again. */
+  /** Called when applied entries were replaced, which only a defect can cause. All entries are then applied again. */
   reset(): void;
 }
 
 interface Follower {
-  /** How many entries were sent to it. */
+  /** The number of entries that were sent to this follower. */
   sent: number;
   heardAt: number;
 }
@@ -53,7 +56,7 @@ export class Raft {
     return this.leader === this.#settings.id;
   }
 
-  /** Nothing tells the caller if the proposal is lost. */
+  /** The caller is not notified if the proposal is lost. */
   propose(proposal: Proposal): void {
     const isRefused = this.#isReadOnly && !isRead(proposal.command);
     const command = isRefused ? { f: 'refuse', value: 'the primary is read-only' } : proposal.command;
@@ -144,7 +147,7 @@ export class Raft {
     this.#awaits = undefined;
     for (const peer of this.#settings.peers)
       this.#followers.set(peer, { sent: length, heardAt: this.#ports.now() });
-    // Earlier entries count as committed only together with one of this term.
+    // Entries of earlier terms count as committed only together with an entry of this term.
     this.#append({ term });
   }
 
@@ -176,7 +179,7 @@ export class Raft {
   }
 
   #onAppend(from: string, { at, previousTerm, entries, commit }: Append): void {
-    // This primary never catches up as a follower, so it is elected with the log that it has.
+    // With this defect, the primary never catches up as a follower, so it is elected with its stale log.
     if (this.#has('stale-node-takes-over')) return;
     const log = this.#log;
     this.leader = from;
@@ -189,7 +192,7 @@ export class Raft {
     const known = entries.findIndex(({ term }, offset) => log.entries[at + offset]?.term !== term);
     if (known >= 0) this.#store(at + known, entries.slice(known), commit);
     const length = at + entries.length;
-    // A notice that only advances the commit index needs no answer; the next heartbeat gets one.
+    // An append that only advances the commit index needs no answer. The next heartbeat is answered anyway.
     if (entries.length > 0 || commit <= this.#commit)
       this.#send(from, { type: 'appended', matches: true, length });
     this.#commitUpTo(Math.min(commit, length));
@@ -210,7 +213,7 @@ export class Raft {
     const follower = this.#followers.get(from) as Follower;
     follower.heardAt = this.#ports.now();
     if (!matches) {
-      // The next heartbeat sends the entries, since every append in flight is refused too.
+      // Leave the resending to the next heartbeat, because all other appends in flight will be refused too.
       follower.sent = Math.min(follower.sent, length);
       return;
     }

@@ -10,7 +10,7 @@ const REMOVALS = ['delete', 'dequeue'];
 
 export type Respond = (answer: Answer) => void;
 
-/** Puts every command, reads too, through the log, and answers when this node has applied it. */
+/** Sends every command through the log, including reads, and answers when this node has applied the command. */
 export class Replica {
   readonly state = new Map<string, unknown>();
   readonly log: Log;
@@ -18,7 +18,7 @@ export class Replica {
   readonly #settings: NodeSettings;
   readonly #ports: Ports;
   readonly #pending = new Map<string, { proposal: Proposal; respond: Respond; since: number }>();
-  /** Keeps the ids of proposals apart from those before a restart. */
+  /** Distinguishes the ids of new proposals from the ids that were used before a restart. */
   readonly #idPrefix: string;
   /** How many entries were on the disk at the start. */
   readonly #recovered: number;

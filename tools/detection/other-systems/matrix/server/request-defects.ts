@@ -11,7 +11,10 @@ const ABORTED_SHARE = 0.1;
 const MISREPORTED_SHARE = 0.02;
 const LOCK_LEASE_MS = 2000;
 
-/** The defects in how a node treats its clients' requests. Each makes the handler that replaces `Replica.submit`. */
+/**
+ * The defects in how a node treats its clients' requests. Each function creates a handler that replaces
+ * `Replica.submit`.
+ */
 export const REQUEST_DEFECTS: Partial<Record<DefectName, (replica: Replica, ports: Ports) => Handler>> = {
   'stale-replica': (replica) => readsLocally(replica, () => true),
 
@@ -102,7 +105,7 @@ function stepByStep(replica: Replica, { value }: Command, respond: Respond): voi
   inTurn(replica, parts, respond, (results) => results.flat());
 }
 
-/** Submits each part once the one before has succeeded, and answers with their joined results. */
+/** Submits each part once the previous part has succeeded, and answers with their joined results. */
 function inTurn(
   replica: Replica,
   parts: readonly Command[],

@@ -14,7 +14,7 @@ export interface Transfer {
   readonly amount: number;
 }
 
-/** Collects changes without touching the state under it. */
+/** Collects changes without modifying the underlying state. */
 export class Draft implements State {
   readonly changes = new Map<string, unknown>();
   readonly #base: State;
@@ -39,8 +39,8 @@ export function isRead({ f, value }: Command): boolean {
 }
 
 /**
- * The state machine of all workloads. A key begins with the name of its type, which tells an `add` or `append` what to do.
- * The bank's commands have no key, and each account has one of its own.
+ * The state machine of all workloads. A key begins with the name of its type, which determines what an `add` or
+ * `append` does. The bank's commands have no key, but each account is stored under a key of its own.
  */
 export function execute(state: State, { f, key = 'accounts', value }: Command): Answer {
   const current = state.get(key) ?? null;
@@ -95,7 +95,7 @@ export function execute(state: State, { f, key = 'accounts', value }: Command): 
     }
     case 'txn':
       return ok((value as Step[]).map((step) => executeStep(state, step)));
-    // Only defects propose the last three.
+    // The remaining three commands are proposed only by defective nodes.
     case 'refuse':
       return { status: 503, value };
     case 'adjust':

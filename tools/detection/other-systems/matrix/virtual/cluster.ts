@@ -53,7 +53,7 @@ export class Cluster {
     this.#processes.set(id, process);
   }
 
-  /** The supervisor dies with the node. */
+  /** Kills the node together with its supervisor, so that it is not restarted. */
   kill(id: string): void {
     this.process(id)?.end();
     this.#processes.delete(id);

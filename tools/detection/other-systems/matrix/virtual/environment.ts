@@ -17,7 +17,8 @@ export function virtualEnvironment(
 ): Environment {
   const { network } = cluster;
   const logFile = (node: string): string => join(directory, 'logs', `${node}.log`);
-  // The server never reads its wall clock, but clock faults take their share of the time limit as in a real run.
+  // The server never reads its wall clock. Clock faults are supported anyway, so that they use up the same share of the
+  // time limit as in a real run.
   const skews = new Map<string, ClockSetting & { readonly since: number }>();
   return {
     name: 'local',

@@ -8,9 +8,9 @@ import type {
 import type { Message } from '../server/ports.ts';
 import type { Timeline } from '../../../../../packages/chaos/src/util/virtual-time/timeline.test.support.ts';
 
-/** The size of a message without entries, and of each entry, about as in JSON. */
+/** The size of a message without entries, and also the size of each entry, roughly as they would be in JSON. */
 const BYTES = 100;
-/** A throttled link drops what would wait longer. */
+/** A throttled link drops messages that would be queued for longer than this. */
 const MAX_QUEUE_MS = 1000;
 
 type Mutable<Type> = { -readonly [Name in keyof Type]: Type[Name] };
@@ -30,7 +30,7 @@ export class Wire {
   freeAt = 0;
 }
 
-/** The links between the nodes, with the counters that the runner takes as evidence. */
+/** The links between the nodes, with the traffic counters that the runner uses as evidence that a fault took effect. */
 export class Network implements TrafficControl {
   readonly #timeline: Timeline;
   readonly #random: () => number;
@@ -96,7 +96,7 @@ export class Network implements TrafficControl {
     for (const wire of this.#wires.values()) wire.shapings.delete(id);
   }
 
-  /** Infinite for a message that is dropped. */
+  /** The delay of a message, or `Infinity` if it is dropped. */
   #delayOf(wire: Wire, { shape, counts }: Shaping, bytes: number): number {
     const { delayMs = 0, jitterMs = 0, loss = 0, bitsPerSecond } = shape;
     const { now } = this.#timeline;

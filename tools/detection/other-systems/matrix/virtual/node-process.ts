@@ -3,13 +3,13 @@ import type { Ports } from '../server/ports.ts';
 import type { NodeSettings } from '../server/settings.ts';
 import type { Timeline } from '../../../../../packages/chaos/src/util/virtual-time/timeline.test.support.ts';
 
-/** One life of a node, from its start to a kill or a crash. */
+/** One incarnation of a node, from its start until it is killed or crashes. */
 export class NodeProcess {
   isAlive = true;
-  /** Called when the process ends, as its open connections break. */
+  /** A function for each open connection, which is called to break the connection when the process ends. */
   readonly connections = new Set<() => void>();
   readonly #node: RunningNode;
-  /** Set while the process is paused: what it will do when it resumes. */
+  /** Set while the process is paused. It holds the actions to perform when the process resumes. */
   #backlog: ((node: RunningNode) => void)[] | undefined;
 
   constructor(settings: NodeSettings, timeline: Timeline, ports: Omit<Ports, 'now' | 'every'>) {

@@ -1,4 +1,5 @@
-// A process that answers each trial with its result. Its argument is the store for the folders of the runs.
+// A worker process that runs each trial that it receives, and replies with the result. Its argument is the directory in
+// which the folders of the runs are stored.
 import { messageOf } from '../../../../../packages/chaos/src/errors.ts';
 import type { Outcome } from '../../../driver/subject.ts';
 import { expectedOf, type Trial } from '../trial.ts';

@@ -1,4 +1,5 @@
-// What the small applications in this folder share. Each keeps sets of numbers with the help of a library under test.
+// Code shared by the small applications in this folder. Each application stores sets of numbers, using a library under
+// test.
 import { open } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
@@ -6,7 +7,7 @@ import { join } from 'node:path';
 
 const [modules, host, port, databaseHost, databasePort] = process.argv.slice(2);
 
-/** Loads a package in the release under test. */
+/** Loads a package from the release under test. */
 export const load = createRequire(join(modules, 'index.js'));
 
 export const database = { host: databaseHost, port: Number(databasePort) };

@@ -8,7 +8,7 @@ const filename = 'sets.db';
 const store = new Datastore({ filename });
 const call = (method, ...args) => promisify(store[method]).apply(store, args);
 
-// No release syncs an append, so the application does before it answers.
+// No release of NeDB syncs an append, so the application syncs the file before it answers.
 async function durably(method, argument) {
   const result = await call(method, argument);
   await sync(filename);

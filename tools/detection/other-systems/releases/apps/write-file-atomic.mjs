@@ -14,7 +14,8 @@ function inTurn(task) {
   return result;
 }
 
-// No release syncs the directory, so the application does, also for a rename just before a crash.
+// No release of the library syncs the directory, so the application does. This first sync covers a rename that happened
+// just before a crash.
 await sync('.');
 serve({
   add: (key, element) =>

@@ -12,12 +12,12 @@ describe('the blind set', () => {
   const bugs = Object.values(BLIND_BUGS).flat();
   const all = [...TUNING_BUGS, ...SECOND_BUGS, ...HELD_OUT_BUGS, ...bugs];
 
-  it.each(['id', 'source'] as const)('has 20 bugs whose %s no other bug has', (field) => {
+  it.each(['id', 'source'] as const)('has 20 bugs, each with a unique %s', (field) => {
     const unique = bugs.filter((bug) => all.every((other) => other === bug || other[field] !== bug[field]));
     expect([bugs.length, unique.length]).toEqual([20, 20]);
   });
 
-  it.each(['second', 'held-out'] as const)('has a server and a switch in %s for each bug', (name) => {
+  it.each(['second', 'held-out'] as const)('has a server and a switch in the folder %s for each bug', (name) => {
     const folder = new URL(`../${name}/servers/`, import.meta.url);
     const files = readdirSync(folder);
     const code = files.map((file) => readFileSync(new URL(file, folder), 'utf8')).join('\n');

@@ -1,6 +1,9 @@
 import type { ReportedBug } from '../reported-bug.ts';
 
-/** Written without running the default plan on them. The key is the folder whose servers have the switch. */
+/**
+ * These bugs were written without running the default fault plan against them. They are keyed by the folder whose
+ * servers have the switch for the bug.
+ */
 export const BLIND_BUGS: Readonly<Record<'second' | 'held-out', readonly ReportedBug[]>> = {
   second: [
     {

@@ -1,6 +1,6 @@
 import type { ReportedBug } from '../reported-bug.ts';
 
-/** The bugs of the second set of servers. Like those of the first, they may guide changes to the runner. */
+/** The bugs of the second set of servers. Like the bugs of the first set, they may be used to tune the runner. */
 export const SECOND_BUGS: readonly ReportedBug[] = [
   {
     id: 'vote-compares-index-only',

@@ -7,7 +7,7 @@ import type { Address, Outcome, Settings, Status } from './servers/types.ts';
 
 export const SERVERS = ['raft', 'quorum', 'primary-backup', 'lease', 'queue'] as const;
 
-/** This is meant to be longer than the runner's timeouts, so that those decide. */
+/** This is meant to be longer than the runner's timeouts, so that the runner's timeouts expire first. */
 const TIMEOUT_MS = 10_000;
 
 const SHAPES = {
