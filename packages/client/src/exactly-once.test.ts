@@ -93,7 +93,7 @@ async function outcomesOf(
 }
 
 describe('under any network faults', () => {
-  it.each([true, false])('the outcome that a write reports is true (session: %s)', async (session) => {
+  it.each([true, false])('every write reports an outcome that matches what really happened (session: %s)', async (session) => {
     const seen = { ok: 0, none: 0, unknown: 0 };
     await fc.assert(
       fc.asyncProperty(

@@ -9,24 +9,26 @@ export interface ProposalId {
 }
 
 /**
- * Why a replica did not do what was asked. After any code but the first two, the call has not run its command and never will.
+ * Why a call of a replica failed. With any code except the first two, the call has not run its command and never will.
  *
- * - `outcome_unknown`: the command may have run, or may still run. `propose(command, error.retry)` finds out.
+ * - `outcome_unknown`: the command may have run, or may still run. Call `propose(command, error.retry)` to find out.
  * - `invalid_result`: the command ran, but its result cannot be stored.
  * - `timeout`, `aborted`: the deadline passed, or the signal fired.
  * - `busy`: too many calls are waiting on this member.
  * - `stopped`: this replica has stopped, failed or been removed.
- * - `level_not_reached`: not all members know the command's level yet.
- * - `session_expired`: the session, or its answer for this sequence number, is forgotten. An earlier try may have run.
+ * - `level_not_reached`: not all members support the command's level yet.
+ * - `session_expired`: the cluster has forgotten the session, or the session's answer for this sequence number. An
+ *   earlier attempt may have run the command.
  * - `proposal_conflict`: the session and sequence number were used for another command.
- * - `snapshot_failed`: `takeSnapshot` could not make or store a snapshot; `cause` says why.
+ * - `snapshot_failed`: `takeSnapshot` could not create or store a snapshot; `cause` says why.
  * - `invalid_argument`: the call itself is wrong.
- * - `invalid_state_machine`: the state machine does not keep to its interface.
+ * - `invalid_state_machine`: the state machine violates its interface.
  * - `apply_failed`: the state machine threw in `apply`; the replica stops.
- * - `release_too_old`: the cluster's level is higher than this release knows; the replica stops.
- * - `unreadable_data`: an entry or a snapshot has an unknown format, or is of another kind of state machine; the replica stops.
+ * - `release_too_old`: the cluster's level is higher than this release supports; the replica stops.
+ * - `unreadable_data`: an entry or a snapshot has an unknown format, or was written for another kind of state machine;
+ *   the replica stops.
  * - `invalid_backup`: the bytes are not a complete and intact backup of a replica.
- * - `not_recoverable`: the directory holds nothing of which a new cluster can be made.
+ * - `not_recoverable`: the directory holds no data from which a new cluster can be created.
  */
 export type ReplicaErrorCode =
   | 'outcome_unknown'

@@ -70,7 +70,7 @@ async function live(seed: number): Promise<HardLife> {
 
 describe('storage under crashes', () => {
   it.each(shareOf(Array.from({ length: 20 }, (_, group) => group)))(
-    'keeps what it acknowledged and invents nothing (seeds %i00 and on)',
+    'keeps every acknowledged write, and returns nothing that was not written (seeds from %i00)',
     async (group) => {
       let ambiguous = 0;
       let furthest = 0;

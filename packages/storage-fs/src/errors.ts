@@ -3,17 +3,18 @@
  *
  * - `invalid_argument`: the call itself is wrong.
  * - `locked`: another process, or another call in this process, holds the data directory.
- * - `not_a_directory`: the data directory's path leads to something else.
+ * - `not_a_directory`: the path of the data directory does not lead to a directory.
  * - `not_writable`: this process may not write to the data directory.
  * - `foreign_files`: a directory without an identity holds files that this package did not write.
  * - `wrong_cluster`, `wrong_node`: the directory belongs to another cluster or to another node.
  * - `unknown_format`: the directory, a segment, a snapshot or the note was written by a newer version.
- * - `corrupt_identity`, `corrupt_log`, `corrupt_snapshot`, `corrupt_note`: what is stored is not what was written.
+ * - `corrupt_identity`, `corrupt_log`, `corrupt_snapshot`, `corrupt_note`: the stored data differ from what was
+ *   written.
  * - `snapshot_not_found`: no such snapshot is stored.
  * - `disk_full`: no space, or no quota, was left.
- * - `sync_failed`: the disk refused to make something durable; what became of it is unknown.
+ * - `sync_failed`: the disk failed to make a write durable, so it is unknown whether the write was stored.
  * - `io_failed`: any other failure of the file system.
- * - `superseded`: the reception of a snapshot gave way to a later one.
+ * - `superseded`: a snapshot that was being received was abandoned, because a later transfer has begun.
  * - `closed`: the store was closed.
  */
 export type StorageErrorCode =

@@ -4,19 +4,20 @@ import type { NodeId } from '@seaworthy/core';
  * What went wrong between two nodes.
  *
  * - `invalid_argument`: an option or an address is wrong; the message says what was expected.
- * - `listen_failed`: the own address could not be bound.
+ * - `listen_failed`: this node's address could not be bound.
  * - `unreachable`: the peer cannot be reached, or the connection to it was lost.
- * - `timeout`: the peer was reached but did not introduce itself in time.
- * - `wrong_version`, `wrong_cluster`, `unknown_node`, `unauthenticated`: an introduction was refused because the two
- *   sides speak different versions, belong to different clusters, do not know each other, or do not share the secret.
- * - `bad_frame`: what arrived breaks the format, the limits or the order of frames.
- * - `outdated`: one side holds an older state of a node than the other has seen, and is refused.
- * - `unsupported`: the other side answers no questions, as before there were any.
+ * - `timeout`: the peer was reached, but did not complete the handshake in time.
+ * - `wrong_version`, `wrong_cluster`, `unknown_node`, `unauthenticated`: the handshake was refused because the two
+ *   sides use different protocol versions, belong to different clusters, do not know each other, or do not share the
+ *   secret.
+ * - `bad_frame`: a received frame violates the format, the limits or the order of frames.
+ * - `outdated`: a node is refused because its state is older than a state in which the other side has already seen it.
+ * - `unsupported`: the other side does not support questions, for example because it runs an older release.
  * - `superseded`: the same peer opened a newer connection.
- * - `too_large`: something of our own exceeds a limit and was not sent.
- * - `busy`: too many connections wait for their introduction, or the other side has not started yet.
- * - `refused`: the receiver did not take the snapshot, or did not answer the question.
- * - `aborted`: the sender gave the snapshot up before its end.
+ * - `too_large`: something that this node wanted to send exceeds a limit, and was not sent.
+ * - `busy`: too many connections are waiting for their handshake, or the other side has not started yet.
+ * - `refused`: the receiver did not accept the snapshot, or did not answer the question.
+ * - `aborted`: the sender cancelled the snapshot before it was complete.
  * - `closed`: this transport, or the peer's, was closed.
  */
 export type TransportErrorCode =

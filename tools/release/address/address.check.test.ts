@@ -27,7 +27,7 @@ describe('the repository', () => {
   });
 });
 
-describe('what is published', () => {
+describe('a published release', () => {
   const repository = 'https://git.example/a/b';
   const published = filesWithAddress(root, repository);
   const directories = pages.flatMap((page) => /^packages\/[^/]+(?=\/README\.md$)/.exec(page)?.[0] ?? []);

@@ -58,7 +58,7 @@ describe('the commands', () => {
     expect(await cli('del', 'k')).toMatchObject({ code: 0, stdout: 'nothing to delete, revision 3\n' });
   });
 
-  it('compare and set', async () => {
+  it('compare and set a value', async () => {
     expect(await cli('cas', '--absent', 'k', 'a')).toMatchObject({ code: 0, stdout: 'ok, revision 1\n' });
     expect(await cli('cas', 'k', 'a', 'b')).toMatchObject({ code: 0, stdout: 'ok, revision 2\n' });
     expect(await cli('cas', 'k', 'a', 'c')).toMatchObject({
@@ -187,7 +187,7 @@ describe('a failure', () => {
     expect(JSON.parse(stderr)).toMatchObject({ code: 'timeout', outcome: 'none' });
   });
 
-  it('says whether a write may have happened', async () => {
+  it('says so if a write may or may not have happened', async () => {
     const { onRequest } = server;
     server.onRequest = (received) => {
       if (!('key' in received.command.request)) onRequest(received);

@@ -1,22 +1,21 @@
 import { writeFloat64, writeUint32 } from './numbers.ts';
 
 /**
- * The binary format of a command. A command is encoded once, by the client; the very same bytes are
- * replicated and stored.
+ * The binary format of a command. The client encodes a command once, and those same bytes are replicated and stored.
  *
  * | offset | bytes | field |
  * |---|---|---|
  * | 0 | 1 | operation, see {@link OPERATION_NUMBERS} |
- * | 1 | 1 | flags: 1 = serializable read, 2 = the expected value of a `cas` is present, 128 = a server has looked at who sent it |
- * | 2 | 2 | zero; anything else is refused, as are unknown flags |
- * | 4 | 4 | sequence number within the session, from 1; 0 without a session |
- * | 8 | 8 | log time in milliseconds (float64); 0 from a client, stamped by the leader |
- * | 16 | 8 | session (float64, whole); 0 = none |
- * | 24 | 4 | floor: the client has the answers to all of its sequence numbers below this one |
+ * | 1 | 1 | flags: 1 = serializable read, 2 = a `cas` has an expected value, 128 = a server has checked the sender |
+ * | 2 | 2 | zero; any other value is refused, and so are unknown flags |
+ * | 4 | 4 | sequence number within the session, starting at 1; 0 without a session |
+ * | 8 | 8 | log time in milliseconds (float64); a client sends 0, and the leader fills it in |
+ * | 16 | 8 | session (a whole number, as float64); 0 = none |
+ * | 24 | 4 | floor: the client has received the answers for all lower sequence numbers |
  * | 28 | 4 | length of the key |
- * | 32 | … | key; for `cas`: length of the expected value (4) and the expected value; then, to the end, the value |
+ * | 32 | … | key; for `cas`, the length of the expected value (4) and the expected value; the rest is the value |
  *
- * `txn`, `query` and `watch` have no key there, but a body of their own: see `Transaction` and `WatchRequest`.
+ * `txn`, `query` and `watch` have their own body in place of the key: see `Transaction` and `WatchRequest`.
  *
  * Integers are little-endian and unsigned.
  */

@@ -13,33 +13,35 @@ import type { Restored } from '../raft/state.ts';
 import { nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
 
 /**
- * A story is a text: commands, each followed by what it made the cluster do. `#` begins a comment, `>` a line of output.
- * Running a story gives the same text with the output written anew; a test compares the two.
+ * Runs a story. A story is a text in which each command is followed by its output, which shows what the cluster did. A
+ * line that starts with `#` is a comment, and a line that starts with `>` is output. The result is the same text with
+ * freshly generated output, which a test compares with the original.
  *
- * | command | does |
+ * | command | effect |
  * |---|---|
- * | `disk NODE TERM [TERM …]` | before the cluster: the term a node was in, and those of the entries it holds |
- * | `cluster SIZE [learners=N] [spares=N] [name=value …]` | begins, with limits of the protocol changed |
+ * | `disk NODE TERM [TERM …]` | sets a node's stored term and the terms of its entries; must precede `cluster` |
+ * | `cluster SIZE [learners=N] [spares=N] [name=value …]` | starts the cluster; `name=value` sets a protocol limit |
  * | `tick NODE [TIMES] [now=MS]` | lets time pass on one node |
- * | `silence NODE …` | lets enough time pass that these nodes count on no leader any more, and loses what they then send |
- * | `campaign NODE` | campaigns without a pre-vote |
+ * | `silence NODE …` | lets time pass until these nodes give up on their leader, and drops the messages they send |
+ * | `campaign NODE` | starts an election without a pre-vote |
  * | `propose NODE COMMAND …` | proposes commands |
- * | `read NODE ID [now=MS]` | asks for a linearizable read |
- * | `change NODE [+ID[@ADDRESS]] [~ID[@ADDRESS]] [-ID] …` | asks to add voters, to add learners, to remove members |
- * | `transfer NODE TO` | hands leadership over |
- * | `step-down NODE`, `forget-leader NODE` | |
+ * | `read NODE ID [now=MS]` | requests a linearizable read |
+ * | `change NODE [+ID[@ADDRESS]] [~ID[@ADDRESS]] [-ID] …` | asks to add voters (+) or learners (~), or to remove (-) |
+ * | `transfer NODE TO` | transfers leadership |
+ * | `step-down NODE`, `forget-leader NODE` | makes a leader step down, or a node forget its leader |
  * | `unreachable NODE PEER` | tells a node that messages to a peer were lost |
- * | `write NODE` | completes the oldest write of a node's disk |
- * | `deliver [from=A] [to=B] [type=T]` | delivers what matches of what is on its way now |
- * | `duplicate [from=A] [to=B] [type=T]` | puts a copy of what matches on its way |
- * | `drop [quiet] [from=A] [to=B] [type=T]` | loses what matches |
+ * | `write NODE` | completes the oldest pending write of a node's disk |
+ * | `deliver [from=A] [to=B] [type=T]` | delivers the matching messages that are now in flight |
+ * | `duplicate [from=A] [to=B] [type=T]` | duplicates the matching messages in flight |
+ * | `drop [quiet] [from=A] [to=B] [type=T]` | drops the matching messages in flight |
  * | `snapshot NODE` | takes a snapshot |
- * | `send-snapshot NODE ok\|fail` | carries a snapshot that a node wants to send, and tells it how that went |
- * | `carry-snapshot NODE` | carries it, and tells the sender nothing yet |
- * | `report-snapshot NODE ok\|fail` | tells the sender how the oldest one that was carried went |
- * | `crash NODE [WRITES]`, `restart NODE` | a crash may find the oldest writes on the disk |
- * | `stabilize [quiet] [without=NODE]` | completes and delivers everything, but to and from one node |
- * | `status [NODE …]`, `members`, `log NODE` | show these nodes or all, every node's configuration, one node's log |
+ * | `send-snapshot NODE ok\|fail` | transfers the snapshot that a node wants to send, and tells the node the result |
+ * | `carry-snapshot NODE` | delivers that snapshot, but does not tell the sender the result yet |
+ * | `report-snapshot NODE ok\|fail` | tells the sender the result of its oldest unreported `carry-snapshot` |
+ * | `crash NODE [WRITES]`, `restart NODE` | crashes or restarts a node; the oldest WRITES pending writes survive |
+ * | `stabilize [quiet] [without=NODE]` | completes all writes, and delivers all messages except to and from NODE |
+ * | `status [NODE …]` | shows the state of these nodes, or of all nodes |
+ * | `members`, `log NODE` | shows every node's configuration, or one node's log |
  */
 export function runStory(text: string): string {
   return new StoryRun().run(text);

@@ -185,7 +185,7 @@ describe('a running node', () => {
   let cluster: Cluster;
   afterEach(() => cluster.stop());
 
-  it('elects a leader, replicates, answers, and lets the leader be read', async () => {
+  it('elects a leader with its peers, replicates and answers proposals, and serves reads as the leader', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     expect(leader.events[0]).toEqual({ type: 'started', term: 0, votedFor: null, last: 0, snapshot: 0 });
@@ -289,7 +289,7 @@ describe('a running node', () => {
     });
   });
 
-  it('keeps the order of many proposals of one turn and gives each its own answer', async () => {
+  it('keeps the order of proposals that are made in the same turn of the event loop, and gives each its own answer', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     const answers: string[] = [];
@@ -302,7 +302,7 @@ describe('a running node', () => {
     expect(answers).toEqual([...'abcdefghij'].map((_, position) => 'abcdefghij'.slice(0, position + 1)));
   });
 
-  it('sends proposals elsewhere when it does not lead, and lets a follower be read after asking the leader', async () => {
+  it('redirects proposals to the leader when it is a follower, and serves reads after checking with the leader', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     const follower = cluster.members.find((member) => member !== leader) as Member;
@@ -318,7 +318,7 @@ describe('a running node', () => {
     expect(follower.machine.text).toBe(leader.machine.text);
   });
 
-  it('says that it does not know, when a command was appended and leadership lost', async () => {
+  it('reports outcome_unknown if it loses leadership after appending a command', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     cluster.hub.cut.add(leader.id);
@@ -333,7 +333,7 @@ describe('a running node', () => {
     expect(leader.events.some(({ type }) => type === 'truncated')).toBe(true);
   });
 
-  it('brings back everything after all nodes restarted', async () => {
+  it('recovers its state after all nodes have restarted', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     await cluster.propose(leader, 'kept');
@@ -344,7 +344,7 @@ describe('a running node', () => {
     expect(next.machine.text).toBe('kept');
   });
 
-  it('takes snapshots, compacts, and sends one to a follower that fell behind', async () => {
+  it('takes snapshots, compacts its log, and sends a snapshot to a follower that fell behind', async () => {
     cluster = await new Cluster(3, { snapshotEveryEntries: 5, keepEntries: 2 }).start();
     const leader = await cluster.elected();
     const behind = cluster.members.find((member) => member !== leader) as Member;
@@ -431,7 +431,7 @@ describe('a running node', () => {
     expect(await cluster.propose(heir, 'b')).toMatchObject({ ok: true, result: 'ab' });
   });
 
-  it('takes proposals again when a transfer came to nothing', async () => {
+  it('accepts proposals again after a leadership transfer has failed', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     const heir = cluster.members.find((member) => member !== leader) as Member;
@@ -444,7 +444,7 @@ describe('a running node', () => {
     expect(await cluster.propose(leader, 'y')).toMatchObject({ ok: true });
   });
 
-  it('refuses what would wait in too much memory', async () => {
+  it('refuses a proposal as busy if it would exceed maxUncommittedBytes', async () => {
     cluster = await new Cluster(3, { maxUncommittedBytes: 10 }).start();
     const leader = await cluster.elected();
     const outcomes: ProposalOutcome<string>[] = [];
@@ -479,7 +479,7 @@ describe('a running node', () => {
     expect(outcome).toMatchObject({ ok: false, error: { code: 'outcome_unknown' } });
   });
 
-  it('answers everybody when it is stopped', async () => {
+  it('answers all pending proposals and reads when it is stopped', async () => {
     cluster = await new Cluster(3).start();
     const leader = await cluster.elected();
     const codes: string[] = [];

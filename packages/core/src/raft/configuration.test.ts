@@ -79,7 +79,7 @@ describe('the members of a configuration', () => {
 });
 
 describe('a configuration', () => {
-  it('is told from what is none, with the reason', () => {
+  it('is rejected with a reason if it is malformed', () => {
     const wrong: readonly (readonly [value: unknown, why: string])[] = [
       [null, 'expected an object'],
       [[], 'expected an object'],

@@ -47,7 +47,7 @@ describe('a snapshot that has arrived', () => {
   });
 });
 
-describe('a snapshot that contradicts what is committed', () => {
+describe('a snapshot that contradicts committed entries', () => {
   const IGNORED = { type: 'ignored', from: 'n2', reason: 'conflicts_with_commit' };
 
   function offered(cluster: ScriptedCluster, meta: SnapshotMeta): Effect[] {

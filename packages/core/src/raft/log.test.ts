@@ -25,7 +25,7 @@ describe('a quorum', () => {
     expect(quorumValue([10, 2, 30, 4, 5])).toBe(5);
   });
 
-  it('agrees with counting, for all small cases', () => {
+  it('has reached the same value that a naive count gives, for all small cases with five voters', () => {
     for (let code = 0; code < 4 ** 5; code++) {
       const values = Array.from({ length: 5 }, (_, digit) => Math.floor(code / 4 ** digit) % 4);
       const counted = Math.max(
@@ -53,7 +53,7 @@ describe('the log', () => {
     expect(new RaftLog(at(2, 1), []).last).toEqual(at(2, 1));
   });
 
-  it('compares by term, then by length', () => {
+  it('decides whether another log is up to date by the last term first, and then by length', () => {
     expect(log().isUpToDate(at(6, 4))).toBe(true);
     expect(log().isUpToDate(at(1, 5))).toBe(true);
     expect(log().isUpToDate(at(5, 4))).toBe(false);
@@ -91,7 +91,7 @@ describe('the log', () => {
 });
 
 describe('durability', () => {
-  it('never lets a late acknowledgement vouch for an entry that replaced another', () => {
+  it('does not count a replacement entry as durable when the write of the replaced entry is acknowledged late', () => {
     const durability = new Durability(logIndex(4));
     const first = durability.issue(logIndex(6));
     durability.truncated(logIndex(5));
@@ -137,7 +137,7 @@ describe("a follower's progress", () => {
     expect([progress.isStalledSince(0), progress.match, progress.next]).toEqual([false, 3, 4]);
   });
 
-  it('never looks before what is known to match', () => {
+  it('never probes an entry that is already known to match', () => {
     const progress = new Progress(9);
     progress.acknowledge(logIndex(5));
     progress.becomeProbe(2);

@@ -48,10 +48,10 @@ function becomes(part: Part, type: MembershipChange['type'] | null): Part | null
   }
 }
 
-describe('changes of the members', () => {
+describe('membership changes', () => {
   const CHOICES = [null, 'add-voter', 'add-learner', 'remove'] as const;
 
-  it('come to what they come to for each member, for every configuration of three and every set of changes', () => {
+  it('give each member the role that the reference model predicts, for every configuration of three nodes and every set of changes', () => {
     let accepted = 0;
     for (const parts of everyList(PARTS, 3))
       for (const chosen of everyList(CHOICES, 3)) {
@@ -75,7 +75,7 @@ describe('changes of the members', () => {
     expect(accepted).toBe(9 ** 3 - 6 ** 3 - 19);
   });
 
-  it('are changes of what was asked for, while the change before waits for its newcomers', () => {
+  it('apply to the target configuration if the previous change is still waiting for its new members', () => {
     for (const target of everyList(PARTS, 3).map(membershipOf))
       for (const chosen of everyList(CHOICES, 3)) {
         const changes = chosen.flatMap((type, position): MembershipChange[] =>
@@ -98,7 +98,7 @@ describe('changes of the members', () => {
     });
   });
 
-  it('may promote, demote, replace and remove several at once', () => {
+  it('may promote, demote, replace and remove several members at once', () => {
     const before = configuration(ids('a', 'b', 'c'), ids('d', 'e'));
     const resolved = resolveChanges(before, parse('+d', '~a', '-b', '-e', '+f'));
     expect(resolved).toMatchObject({ membership: { voters: ids('c', 'd', 'f'), learners: ids('a') } });
@@ -130,7 +130,7 @@ describe('an invalid change', () => {
     [['+e', '-f'], 'f is not a member'],
     [['-a', '-b', '-c'], 'the last voter cannot be removed'],
     [['~a', '~b', '-c'], 'the last voter cannot be removed'],
-  ] as const)('is told from others: %j: %s', (words, why) => {
+  ] as const)('is refused with its reason: %j: %s', (words, why) => {
     expect(resolveChanges(THREE, parse(...words))).toBe(why);
   });
 
@@ -147,7 +147,7 @@ describe('an invalid change', () => {
       { type: 'add-learner', id: 'e', address: 'x'.repeat(1_001) },
       'expected at most 1000 characters as the address of e',
     ],
-  ])('need not be a change at all: %j', (value, why) => {
+  ])('is refused with its reason if it is malformed: %j', (value, why) => {
     expect(resolveChanges(THREE, [value as unknown as MembershipChange])).toBe(why);
     // One invalid change causes the valid changes in the same list to be refused too.
     expect(resolveChanges(THREE, [...parse('+e'), value as unknown as MembershipChange])).toBe(why);
@@ -175,7 +175,7 @@ describe('the address of a member', () => {
     });
   });
 
-  it('changes when the member is added again as what it is, and nothing else does', () => {
+  it('is the only thing that changes when the member is added again in the same role with a new address', () => {
     const moved = resolveChanges(KNOWN, parse('+a@9.9.9.9:9', '~c@8.8.8.8:8'));
     expect(moved).toEqual({
       membership: { voters: ids('a', 'b'), learners: ids('c') },

@@ -19,7 +19,7 @@ function terms(cluster: ScriptedCluster, name: string): number[] {
   return Array.from({ length: node.view.last }, (_, position) => node.termAt(position + 1) as number);
 }
 
-describe('figure 7: whatever a follower holds, the leader brings it to agree', () => {
+describe("figure 7: the leader makes a follower's log match its own, whatever that log holds", () => {
   const LEADER = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   const FOLLOWERS: Readonly<Record<string, readonly number[]>> = {
     a: [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -47,7 +47,7 @@ describe('figure 7: whatever a follower holds, the leader brings it to agree', (
     });
   }
 
-  it('and needs few rejections to find where the logs agree, whole terms at a time', () => {
+  it('the leader needs few rejections to find where the logs agree, because it skips whole terms', () => {
     let rejections = 0;
     const onEffect: NonNullable<ScriptedClusterOptions['onEffect']> = (_, effect) => {
       if (effect.type === 'send' && effect.message.type === 'append-rejected') rejections++;
@@ -109,14 +109,14 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     cluster.drop();
   }
 
-  it('(c) entry 2 is on a majority and is not committed', () => {
+  it('(c) entry 2 is stored on a majority, but is not committed', () => {
     const cluster = afterC();
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', term: 4, commit: 0 });
     expect(['n1', 'n2', 'n3'].map((name) => cluster.node(name).termAt(2))).toEqual([2, 2, 2]);
     expect(cluster.node('n1').view.peers.find(({ id }) => id === 'n3')).toMatchObject({ match: 2 });
   });
 
-  it('(d) then S5 may still win and overwrite it', () => {
+  it('(d) S5 can still win an election and overwrite entry 2', () => {
     const cluster = afterC();
     cluster.crash('n1');
     cluster.restart('n5');
@@ -130,7 +130,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
     for (const name of ['n2', 'n3', 'n4', 'n5']) expect(terms(cluster, name).slice(0, 2)).toEqual([1, 3]);
   });
 
-  it('(e) once an entry of term 4 is on a majority, both commit, and S5 cannot win', () => {
+  it('(e) once an entry of term 4 is stored on a majority, it commits together with entry 2, and S5 cannot win', () => {
     const cluster = afterB();
     cluster.elect('n1');
     expect(cluster.node('n1').view).toMatchObject({ commit: 3, term: 4 });
@@ -149,7 +149,7 @@ describe('figure 8: an entry of an earlier term commits only along with one of t
 });
 
 describe('§5.4.1 and §5.2: votes', () => {
-  it('goes to the more up-to-date log, by term first, then by length', () => {
+  it('go only to a candidate whose log is at least as up to date, compared by last term and then by length', () => {
     const cases: readonly (readonly [candidate: number[], voter: number[], granted: boolean])[] = [
       [[1, 2], [1, 1, 1], true],
       [[1, 1, 1], [1, 2], false],
@@ -167,7 +167,7 @@ describe('§5.4.1 and §5.2: votes', () => {
     }
   });
 
-  it('is given once in a term, also across a crash, and only when it is durable', () => {
+  it('are granted only once per term, even across a crash, and are sent only once they are durable', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
     cluster.completeWrite('n1');

@@ -91,7 +91,7 @@ describe('a majority', () => {
 });
 
 describe('the value that a majority has reached', () => {
-  it('is what counting says, for up to seven voters and every order of what they have', () => {
+  it('matches a naive count, for up to seven voters and every order of their values', () => {
     for (let size = 1; size <= 7; size++)
       everyChoice(size, size <= 5 ? 6 : 4, (values) => {
         const counted = Math.max(...values.filter((value) => reachedBy(values, value) > size / 2));
@@ -105,12 +105,12 @@ describe('the value that a majority has reached', () => {
     expect(values).toEqual([1, 3, 2]);
   });
 
-  it('is by number, not by the text of numbers', () => {
+  it('is found by comparing numbers numerically, not as text', () => {
     expect(quorumValue([9, 10, 100])).toBe(10);
     expect(quorumValue([2 ** 52, 2 ** 52 - 1, 7])).toBe(2 ** 52 - 1);
   });
 
-  it('is nothing where nobody votes', () => expect(quorumValue([])).toBe(0));
+  it('is 0 if there are no voters', () => expect(quorumValue([])).toBe(0));
 });
 
 function reachedBy(values: readonly number[], value: number): number {
@@ -118,7 +118,7 @@ function reachedBy(values: readonly number[], value: number): number {
 }
 
 describe('the value that both halves of a joint configuration have reached', () => {
-  it('is what counting says, for up to five and five voters, with every overlap', () => {
+  it('matches a naive count, for up to five voters in each half and every overlap of the halves', () => {
     const compared = compareAll(
       3,
       (half, reached) => reachedByQuorum(half, reached),
@@ -127,7 +127,7 @@ describe('the value that both halves of a joint configuration have reached', () 
     expect(compared).toBe(196_557);
   });
 
-  it('is no more than what each of them has reached alone', () => {
+  it('is no higher than the value that either half has reached on its own', () => {
     const [a, b, c] = NODES as [NodeId, NodeId, NodeId];
     const reached = new Map([
       [a, 30],
@@ -150,7 +150,7 @@ describe('the value that both halves of a joint configuration have reached', () 
 });
 
 describe('a quorum', () => {
-  it('is what counting says, for up to five and five voters, with every overlap', () => {
+  it('matches the naive definition, for up to five voters in each half of a joint configuration and every overlap of the halves', () => {
     const compared = compareAll(
       2,
       (half, choice) => isQuorum(half, (voter) => choice(voter) === 1),
@@ -198,7 +198,7 @@ describe('a vote', () => {
     return new Map(cast.map((voter) => [voter, choice(voter) === GRANTED]));
   }
 
-  it('stands as counting says, for up to five and five voters, with every overlap, whoever is missing', () => {
+  it('is won, lost or open as a naive count says, for up to five voters in each half of a joint configuration, whichever votes are missing', () => {
     const compared = compareAll(3, (half, choice) => tally(half, votesOf(half, choice)), naively);
     expect(compared).toBe(196_557);
   });
@@ -215,7 +215,7 @@ describe('a vote', () => {
     expect(tally({ voters, outgoing: [] }, votes)).toBe('won');
   });
 
-  it('cannot be won where nobody votes', () => {
+  it('is lost if there are no voters', () => {
     expect(tally({ voters: [], outgoing: [] }, new Map([[nodeId('n1'), true]]))).toBe('lost');
   });
 });

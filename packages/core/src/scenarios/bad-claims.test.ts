@@ -5,13 +5,13 @@ import { flush } from '../testing/internal/scripting.ts';
 import { beat, hearRaw, ledByN1, type Raw } from '../testing/internal/stage.ts';
 import { sample, entry, expectIgnored, expectGoesOn } from './bad-input.test.support.ts';
 
-describe('a second leader of a term', () => {
+describe('a second leader in the same term', () => {
   const claims = (term: number): Raw[] => [
     { ...sample('append-request'), term, previous: { index: 0, term: 0 }, entries: [entry(1, term)] },
     { ...sample('heartbeat-request'), term, commit: 0 },
     { ...sample('timeout-now'), term, last: { index: 0, term: 0 } },
   ];
-  it('is not followed by who follows the first, nor by the first itself', () => {
+  it('is ignored by the first leader and by its followers', () => {
     const cluster = ledByN1();
     for (const name of ['n1', 'n2']) {
       for (const claim of claims(1)) {
@@ -24,7 +24,7 @@ describe('a second leader of a term', () => {
     expectGoesOn(cluster);
   });
 
-  it('is refused with its snapshot', () => {
+  it('cannot get its snapshot accepted', () => {
     const cluster = ledByN1();
     const meta = { index: 50, term: 1, id: 's1', configuration: cluster.node('n1').view.configuration };
     const before = picture(cluster, 'n2');
@@ -42,8 +42,8 @@ describe('a second leader of a term', () => {
   });
 });
 
-describe('a claim about what is committed', () => {
-  it('that would replace it is not believed, whoever makes it', () => {
+describe('a message that makes a false claim about committed entries', () => {
+  it('is ignored if it would replace committed entries, even if it comes from a newer term', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -71,7 +71,7 @@ describe('a claim about what is committed', () => {
     }
   });
 
-  it('that goes beyond the log is not believed', () => {
+  it("is ignored if its commit index is beyond the end of the receiver's log", () => {
     const cluster = ledByN1();
     for (const commit of [2, 1_000, Number.MAX_SAFE_INTEGER]) {
       const before = picture(cluster, 'n2');
@@ -82,7 +82,7 @@ describe('a claim about what is committed', () => {
     expectGoesOn(cluster);
   });
 
-  it('in an append counts as far as that very append goes', () => {
+  it('advances the commit index no further than its own last entry, if it is an append', () => {
     const cluster = ledByN1();
     const previous = { index: 1, term: 1 };
     const { type, term, round } = { ...sample('append-request'), term: 1, round: 0 };
@@ -107,14 +107,14 @@ describe('a claim about what is committed', () => {
 });
 
 describe('an acknowledgement', () => {
-  it('of entries that do not exist is not believed', () => {
+  it('of entries that do not exist is ignored', () => {
     const cluster = ledByN1();
     for (const match of [2, 1_000, Number.MAX_SAFE_INTEGER])
       expectIgnored(cluster, { type: 'append-accepted', term: 1, match, round: 0 }, 'beyond_log');
     expectGoesOn(cluster);
   });
 
-  it('of a round that was never opened confirms no read', () => {
+  it('of a heartbeat round that was never started confirms no pending read', () => {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'read', id: 1 });
     cluster.drop();
@@ -122,7 +122,7 @@ describe('an acknowledgement', () => {
     expect(cluster.node('n1').reads).toEqual([]);
   });
 
-  it('of a round that was never opened confirms no read that is asked for later', () => {
+  it('of a heartbeat round that was never started confirms no later read either', () => {
     const cluster = ledByN1();
     hearRaw(cluster, 'n1', 'n2', {
       type: 'heartbeat-response',
@@ -135,7 +135,7 @@ describe('an acknowledgement', () => {
     expect(cluster.node('n1').reads).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it('that rejects what was never sent moves nothing but what is sent next', () => {
+  it("that rejects an append which was never sent does not change the follower's recorded progress", () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -164,7 +164,7 @@ describe('an append', () => {
     round: 0,
   });
 
-  it('that comes again is answered again, and nothing is written', () => {
+  it('that arrives twice is answered twice, but is written only once', () => {
     const cluster = ledByN1();
     const whole = request(entry(2, 1), entry(3, 1), entry(4, 1));
     const first = hearRaw(cluster, 'n2', 'n1', whole);
@@ -176,7 +176,7 @@ describe('an append', () => {
     expect(picture(cluster, 'n2')).toEqual(before);
   });
 
-  it('that comes truncated takes nothing away, and vouches for no more than it holds', () => {
+  it('that repeats only a prefix of an earlier append removes no entries, and is acknowledged only up to its own end', () => {
     const cluster = ledByN1();
     hearRaw(cluster, 'n2', 'n1', request(entry(2, 1), entry(3, 1), entry(4, 1)));
     flush(cluster, 'n2');

@@ -73,13 +73,13 @@ describe('an invalid membership change', () => {
     expectGoesOn(of);
   });
 
-  it('is refused when nobody knows such a change', () => {
+  it('is refused if its type is unknown', () => {
     const of = cluster();
     const changes = [{ type: 'promote', id: 'n2' } as unknown as MembershipChange];
     expectRefused(of, 'n1', () => of.step('n1', { type: 'change-membership', changes }), 'invalid');
   });
 
-  it('is refused when it is no change at all', () => {
+  it('is refused if it is null', () => {
     const of = cluster();
     const changes = [null as unknown as MembershipChange];
     expectRefused(of, 'n1', () => of.step('n1', { type: 'change-membership', changes }), 'invalid');
@@ -104,7 +104,7 @@ describe('an invalid membership change', () => {
       [...many('add-voter', 600, 'here'), ...many('add-learner', 1_200, 'there').slice(600)],
     ],
   ];
-  it.each(TOO_MANY)('is refused when a configuration cannot hold it: %s', (_, changes) => {
+  it.each(TOO_MANY)('is refused if it exceeds the size limits of a configuration: %s', (_, changes) => {
     const of = cluster();
     expectRefused(of, 'n1', () => of.step('n1', { type: 'change-membership', changes }), 'invalid');
     expectGoesOn(of);
@@ -112,12 +112,12 @@ describe('an invalid membership change', () => {
 });
 
 describe('a membership change at the wrong moment', () => {
-  it('is refused by who does not lead', () => {
+  it('is refused by a node that is not the leader', () => {
     const of = cluster();
     expectRefused(of, 'n2', () => change(of, 'n2', '-n3'), 'not_leader');
   });
 
-  it('is refused while another is not over', () => {
+  it('is refused while a change by joint consensus is in progress', () => {
     const of = cluster();
     change(of, 'n1', '-n3');
     const held = hold(of, { from: 'n1', type: 'append-request' });
@@ -130,7 +130,7 @@ describe('a membership change at the wrong moment', () => {
     expect(of.node('n1').view.configuration.voters).toEqual(['n1']);
   });
 
-  it('is refused while another, of one step, has not committed', () => {
+  it('is refused while a single-step change has not committed yet', () => {
     const of = cluster();
     change(of, 'n1', '~n5');
     const held = hold(of, { from: 'n1', type: 'append-request' });
@@ -142,7 +142,7 @@ describe('a membership change at the wrong moment', () => {
     expect(only(change(of, 'n1', '-n2'), 'membership-accepted')).toHaveLength(1);
   });
 
-  it('is refused before the leader has committed in its own term', () => {
+  it('is refused until the leader has committed an entry in its own term', () => {
     const of = cluster();
     of.step('n1', { type: 'step-down' });
     of.drop();
@@ -162,7 +162,7 @@ describe('a membership change at the wrong moment', () => {
     expectRefused(of, 'n1', () => change(of, 'n1', '-n3'), 'in_progress');
   });
 
-  it('is refused where those who answer could not decide any more', () => {
+  it('is refused if the responsive voters would not be a majority afterwards', () => {
     const of = cluster();
     of.crash('n3');
     for (let ticks = 0; ticks < 12; ticks++) beat(of, 'n1', 'n1', 'n2', 'n4');

@@ -52,17 +52,17 @@ const IMPOSSIBLE: Readonly<Record<string, Raw>> = {
 };
 
 describe('a message that contradicts itself', () => {
-  it.each(ROLES)('has no effect on a %s, which goes on', (role) => {
+  it.each(ROLES)('has no effect on a %s, which keeps working', (role) => {
     const cluster = n1As(role);
     for (const message of Object.values(IMPOSSIBLE)) expectIgnored(cluster, message, 'impossible');
     expectGoesOn(cluster);
   });
 
-  it.each(Object.keys(IMPOSSIBLE))('is noticed: %s', (name) => {
+  it.each(Object.keys(IMPOSSIBLE))('is ignored as impossible: %s', (name) => {
     expectIgnored(n1As('follower'), IMPOSSIBLE[name] as Raw, 'impossible');
   });
 
-  it.each(ROLES)('by any number that is none has no effect on a %s, which goes on', (role) => {
+  it.each(ROLES)('by containing an invalid number has no effect on a %s, which keeps working', (role) => {
     const cluster = n1As(role);
     let count = 0;
     for (const message of samples())
@@ -80,7 +80,7 @@ describe('a message that contradicts itself', () => {
     expectGoesOn(cluster);
   });
 
-  it('is the only kind that is refused as impossible: the valid samples are not', () => {
+  it('is not confused with a valid message: no valid sample is ignored as impossible', () => {
     for (const message of samples()) {
       const effects = hearRaw(n1As('follower'), 'n1', 'n2', message);
       expect(
@@ -90,7 +90,7 @@ describe('a message that contradicts itself', () => {
     }
   });
 
-  it('is one with a configuration in which nobody decides', () => {
+  it('by containing a configuration without voters is ignored', () => {
     const empty = encodeConfiguration(configuration([]));
     expectIgnored(n1As('follower'), append(members(empty)), 'impossible');
   });
@@ -104,13 +104,13 @@ describe('a message from a node that is not a member', () => {
     'read-request',
     'propose-request',
   ] as const;
-  it.each(FROM_MEMBERS)('is not acted upon: %s', (type) => {
+  it.each(FROM_MEMBERS)('is ignored: %s', (type) => {
     const cluster = n1As('leader');
     expectIgnored(cluster, { ...sample(type), hint: { index: 2, term: 2 } }, 'unknown_peer', 'n9');
     expectGoesOn(cluster);
   });
 
-  it('makes nobody give way, by whatever term an answer claims', () => {
+  it('makes no node adopt a newer term if it is a response, however high its term is', () => {
     const answers = samples().filter(({ type }) => /response|accepted|refused|rejected/.test(type));
     expect(answers).toHaveLength(9);
     for (const role of ROLES) {
@@ -133,15 +133,15 @@ describe('a message from a node that is not a member', () => {
     }
   });
 
-  it('is told as ignored when it is a vote', () => {
+  it('is reported as ignored if it is a vote', () => {
     expectIgnored(n1As('candidate'), sample('vote-response'), 'unknown_peer', 'n9');
   });
 
-  it('is told as ignored when it is a pre-vote (known hole: without effect, and without a word)', () => {
+  it('is reported as ignored if it is a pre-vote', () => {
     expectIgnored(n1As('pre-candidate'), sample('pre-vote-response'), 'unknown_peer', 'n9');
   });
 
-  it('answers no read, even if it knows how the read was named', () => {
+  it("completes no read, even if it carries the read's id", () => {
     const cluster = ledByN1();
     cluster.step('n2', { type: 'read', id: 1 });
     const asked = cluster.network.at(-1)?.message;

@@ -57,7 +57,7 @@ const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
 describe('whatever messages a node receives', () => {
   const seen = new Map<string, number>();
 
-  it.each(Object.keys(SCENES))('it does not throw, and what is committed stays: a %s', (scene) => {
+  it.each(Object.keys(SCENES))('the node does not throw, and keeps its committed entries (initial state: %s)', (scene) => {
     fc.assert(
       fc.property(fc.array(act, { maxLength: 80, size: 'max' }), (acts) => {
         const nonsense = new Nonsense(SCENES[scene] as () => ScriptedCluster);
@@ -68,7 +68,7 @@ describe('whatever messages a node receives', () => {
     );
   });
 
-  it('some of it is believed, and some is not', () => {
+  it('the node acts on some messages and ignores others, so the runs above cover both cases', () => {
     const met = [
       ...['impossible', 'second_leader', 'unknown_peer', 'beyond_log', 'conflicts_with_commit', 'repeated'],
       ...['persist', 'apply', 'truncated', 'role', 'voted', 'send', 'received', 'configuration'],

@@ -15,8 +15,8 @@ function propose(
   return cluster.step(name, { type: 'propose', commands: of(...lengths) });
 }
 
-describe('a proposal beyond a limit', () => {
-  it('is refused as a whole while too much waits for its commit, and taken once that is over', () => {
+describe('a proposal, given the limit on uncommitted bytes,', () => {
+  it('is refused as a whole while too many bytes are uncommitted, and is accepted once they have committed', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: LIMIT } });
     expect(only(propose(cluster, 'n1', 60, 40), 'proposed')).toHaveLength(1);
     const before = picture(cluster, 'n1');
@@ -28,7 +28,7 @@ describe('a proposal beyond a limit', () => {
     expect(only(propose(cluster, 'n1', 50, 50), 'proposed')).toHaveLength(1);
   });
 
-  it('is taken, alone, where nothing waits: however long, it must be possible at all', () => {
+  it('is accepted despite exceeding the limit if nothing else is uncommitted, since it could otherwise never be accepted', () => {
     const cluster = ledByN1({
       limits: { maxUncommittedBytes: LIMIT, maxAppendBytes: 10, maxInflightBytes: 20 },
     });
@@ -39,7 +39,7 @@ describe('a proposal beyond a limit', () => {
     expect(cluster.nodes.map(({ view }) => view.commit)).toEqual([2, 2, 2]);
   });
 
-  it('counts what an earlier leader left behind, until it commits, and nothing twice', () => {
+  it('must share the limit with the entries of an earlier leader until they commit, and no entry is counted twice', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: LIMIT } });
     propose(cluster, 'n1', 90);
     cluster.stabilize(({ to }) => to === 'n2');
@@ -60,7 +60,7 @@ describe('a proposal beyond a limit', () => {
     expect(only(propose(cluster, 'n2', 100), 'proposed')).toHaveLength(1);
   });
 
-  it('is refused to a follower that passes it on, and nothing is appended', () => {
+  it('is also refused if a follower forwards it, and nothing is appended', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: LIMIT } });
     propose(cluster, 'n1', 100);
     const writes = hold(cluster, { type: 'append-request' });
@@ -76,7 +76,7 @@ describe('a proposal beyond a limit', () => {
     cluster.stabilize();
   });
 
-  it('of ten thousand commands in one message is one too many only by its bytes', () => {
+  it('with ten thousand commands in one message is refused because of their total size', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: LIMIT } });
     propose(cluster, 'n1', 1);
     const request = { type: 'propose-request', term: 1, incarnation: 1, id: 1 } as const;
@@ -87,7 +87,7 @@ describe('a proposal beyond a limit', () => {
     expect(cluster.node('n1').view.last).toBe(last);
   });
 
-  it('of no commands takes no place in the log', () => {
+  it('with no commands adds nothing to the log', () => {
     const cluster = ledByN1();
     const { last } = cluster.node('n1').view;
     propose(cluster, 'n1');
@@ -98,7 +98,7 @@ describe('a proposal beyond a limit', () => {
 });
 
 describe('a forwarded proposal', () => {
-  it('is taken once, however often and however late it comes', () => {
+  it('is accepted only once, however often and however late it arrives', () => {
     const cluster = ledByN1();
     const request = (id: number): ReturnType<typeof hearRaw> =>
       hearRaw(cluster, 'n1', 'n2', {
@@ -115,7 +115,7 @@ describe('a forwarded proposal', () => {
     expect(picture(cluster, 'n1')).toEqual(before);
   });
 
-  it('is taken by nobody but the leader of the very term it was meant for', () => {
+  it('is accepted only by the leader of the term for which it was sent', () => {
     const cluster = ledByN1();
     const request = { type: 'propose-request', incarnation: 1, id: 1, commands: of(1) } as const;
     for (const [name, from, term] of [
@@ -129,7 +129,7 @@ describe('a forwarded proposal', () => {
     }
   });
 
-  it('is refused where nobody leads, or nobody passes it on', () => {
+  it('is refused instead of being sent if no leader is known, or if forwarding is off', () => {
     const cluster = ledByN1({ limits: { forward: false } });
     expect(propose(cluster, 'n2', 1)).toEqual([{ type: 'refused', reason: 'not_leader', leader: 'n1' }]);
     cluster.step('n1', { type: 'step-down' });

@@ -72,9 +72,9 @@ const TYPES: readonly Message['type'][] = [
   'propose-accepted',
 ];
 
-describe('a whole run’s messages, replayed in any order after every node was restarted', () => {
+describe('all messages of a run, replayed in random order after every node has restarted,', () => {
   it.each([1, 2, 3, 4, 5, 6])(
-    'change nothing that is committed, and the cluster goes on (order %i)',
+    'change no committed entry, and the cluster keeps working (seed %i)',
     (seed) => {
       const { cluster, sent } = eventful();
       expect(new Set(sent.map(({ message }) => message.type))).toEqual(new Set(TYPES));

@@ -25,7 +25,7 @@ describe('a snapshot', () => {
     { type: 'snapshot-answer', accepted: false },
   ];
 
-  it('that is offered with numbers that are none, or members that are none, is refused', () => {
+  it('that is offered with invalid numbers or an invalid configuration is refused', () => {
     const { index, term } = META;
     const numbers = spoiled({ index, term }, NO_NUMBERS).map((worse) => ({ ...META, ...worse }));
     const others = [
@@ -48,11 +48,11 @@ describe('a snapshot', () => {
     });
   });
 
-  it('whose id is none is refused', () => {
+  it('with an invalid id is refused', () => {
     expect(offer('n2', 9, { ...META, id: '../s9' })).toEqual({ effects: REFUSED, changed: false });
   });
 
-  it('that leaves no room for another entry is refused', () => {
+  it('whose index is so high that no entry could follow it is refused', () => {
     const meta = { ...META, index: Number.MAX_SAFE_INTEGER };
     expect(offer('n2', 9, meta)).toEqual({ effects: REFUSED, changed: false });
   });

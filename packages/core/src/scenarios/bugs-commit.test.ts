@@ -29,8 +29,8 @@ function accepted(match: number, ofTerm = 1): AppendAccepted {
   return { type: 'append-accepted', term: term(ofTerm), match: logIndex(match), round: 0 };
 }
 
-describe('what is committed', () => {
-  it('etcd#14370: is nothing that a crash takes back, also where the leader is the only member', () => {
+describe('the commit index', () => {
+  it('etcd#14370: covers no entry that a crash can lose, even if the leader is the only member', () => {
     const cluster = new ScriptedCluster({ size: 1 });
     cluster.elect('n1');
     expect(only(cluster.propose('n1', 'lost'), 'apply')).toEqual([]);
@@ -43,7 +43,7 @@ describe('what is committed', () => {
     expect(cluster.node('n1').disk.entries.at(-1)).toEqual(cluster.node('n1').applied.at(-1));
   });
 
-  it('openraft#1802: is what sorting gives, after acknowledgements in any order, late and repeated ones among them', () => {
+  it('openraft#1802: is the highest index that a majority has stored, even if acknowledgements are reordered, late or repeated', () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = new SeededRandom(seed);
       const size = random.pick([2, 3, 4, 5, 6, 7]);
@@ -68,7 +68,7 @@ describe('what is committed', () => {
     }
   });
 
-  it('CCF#8172: on a follower ends where the very request ends, though its log and the leader’s commit go on', () => {
+  it("CCF#8172: of a follower stops at the last entry of the append, even if its own log and the leader's commit index go further", () => {
     const cluster = new ScriptedCluster({ size: 3, disks: { n2: diskOf([1, 2, 2, 2], 2) } });
     const append: AppendRequest = {
       type: 'append-request',
@@ -89,7 +89,7 @@ describe('what is committed', () => {
     expect(termsOf(cluster, 'n2')).toEqual([1, 3, 3]);
   });
 
-  it('CCF#5325: does not move by where the logs may agree, only by what a follower says it holds', () => {
+  it("CCF#5325: advances only on a follower's acknowledgement, not on the hint in a rejection", () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     for (let count = 0; count < 4; count++) cluster.propose('n1', 'x');
@@ -104,7 +104,7 @@ describe('what is committed', () => {
     expect(cluster.node('n1').view.peers.map(({ match }) => match)).toEqual([1, 1]);
   });
 
-  it('logcabin#44: is not an entry of an earlier term, on however many disks, before one of this term is', () => {
+  it('logcabin#44: does not cover an entry of an earlier term until an entry of the current term commits, however many nodes store it', () => {
     const disks = { n1: diskOf([1, 2], 3), n2: diskOf([1, 2], 3), n3: diskOf([1, 2], 3) };
     const cluster = new ScriptedCluster({ size: 3, disks, limits: { maxAppendBytes: 1 } });
     cluster.step('n1', { type: 'campaign' });
@@ -118,7 +118,7 @@ describe('what is committed', () => {
     expect(cluster.node('n1').view.commit).toBe(3);
   });
 
-  it('async-raft: is nothing that the voters lack, whatever a leader holds that is no voter any more', () => {
+  it('async-raft: advances only when a majority of the voters has the entry, and a leader that is no longer a voter does not count', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     change(cluster, 'n1', '-n1');
@@ -134,7 +134,7 @@ describe('what is committed', () => {
     expect(cluster.node('n1').view.commit).toBe(3);
   });
 
-  it('async-raft: needs both halves of a joint configuration that a node finds in its log when it starts', () => {
+  it('async-raft: needs a majority of both halves of a joint configuration that the node found in its log at startup', () => {
     const joint = { ...configuration(names('n1', 'n4', 'n5')), outgoing: names('n1', 'n2', 'n3') };
     const disk = diskOf([1, 1], 1, { configurations: { 2: joint } });
     const disks = Object.fromEntries(['n1', 'n2', 'n3', 'n4', 'n5'].map((id) => [id, disk]));
@@ -155,8 +155,8 @@ describe('what is committed', () => {
   });
 });
 
-describe('what is durable', () => {
-  it('d-engine#329, #446: alone counts, on the leader and on a follower', () => {
+describe('a durable entry', () => {
+  it('d-engine#329, #446: counts towards a commit, but an entry that is still being written does not, on the leader or on a follower', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.crash('n3');
@@ -179,7 +179,7 @@ describe('what is durable', () => {
     expect(cluster.node('n1').view.commit).toBe(3);
   });
 
-  it('CCF#5674: stays when a leader steps down, and commits under the next one', () => {
+  it('CCF#5674: stays in the log when the leader steps down, and commits in the next term', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b', 'c');
@@ -217,7 +217,7 @@ describe('what is durable', () => {
     expect(cluster.network).toEqual([]);
   });
 
-  it('CCF#6016, async-raft: is not rolled back by an early append, which is acknowledged only as far as it goes', () => {
+  it('CCF#6016, async-raft: is not rolled back by a delayed older append, which is acknowledged only up to its own last entry', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a');

@@ -38,7 +38,7 @@ function answerTo(
 }
 
 describe('votes', () => {
-  it('openraft#1220, databend#16175: a term that was only heard of is stored without a vote in it', () => {
+  it('openraft#1220, databend#16175: a node that merely learns of a term stores that term without a vote', () => {
     const cluster = new ScriptedCluster({
       size: 3,
       disks: { n1: diskOf([1, 2], 2), n2: diskOf([1, 2], 2), n3: diskOf([1], 8) },
@@ -62,7 +62,7 @@ describe('votes', () => {
     expect(cluster.node('n3').termAt(2)).toBe(2);
   });
 
-  it('openraft#1796: who refuses a pre-vote teaches its term, so that nodes with low terms and good logs get on', () => {
+  it("openraft#1796: a refused pre-vote carries the voter's term, so a node with a low term and an up-to-date log can still be elected", () => {
     // n1 has a high term but lacks an entry. n2 has the entry but a low term. n3 is down.
     const disks = { n1: diskOf([1], 40), n2: diskOf([1, 2], 2), n3: diskOf([1, 2], 2) };
     const cluster = new ScriptedCluster({ size: 3, disks });
@@ -76,7 +76,7 @@ describe('votes', () => {
     expect(cluster.node('n1').termAt(2)).toBe(2);
   });
 
-  it('raft-rs: votes of one round are forgotten in the next, for pre-candidates and for candidates', () => {
+  it('raft-rs: pre-candidates and candidates do not carry votes over from one round to the next', () => {
     const cluster = new ScriptedCluster({ size: 5 });
     for (const voter of ['n2', 'n3']) {
       forgetLeader(cluster, 'n1');
@@ -96,7 +96,7 @@ describe('votes', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'candidate', term: 2 });
   });
 
-  it('hashicorp/raft#661: term and vote reach the disk together, and no vote is repeated without a look at the log', () => {
+  it("hashicorp/raft#661: the term and the vote are stored atomically, and a voter checks the candidate's log again before repeating a vote", () => {
     for (const completed of [0, 1]) {
       const cluster = new ScriptedCluster({
         size: 3,
@@ -118,7 +118,7 @@ describe('votes', () => {
     }
   });
 
-  it('NodeDB#161: nothing that a vote or an acknowledgement promises is said before the disk has it', () => {
+  it("NodeDB#161: neither a vote request nor a vote is sent before the sender's vote is durable", () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
     // Even the vote request waits until the candidate's vote for itself is durable.
@@ -134,7 +134,7 @@ describe('votes', () => {
     expect(answerTo(cluster, 'n2', 'n1', voteRequest(1, 0, 0))).toBe(false);
   });
 
-  it('CCF former_candidate_double_vote: a candidate that restarts gives its term to nobody else', () => {
+  it('CCF former_candidate_double_vote: a candidate that restarts does not vote for another node in the same term', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
     flush(cluster, 'n1');
@@ -154,7 +154,7 @@ describe('votes', () => {
 });
 
 describe('learners', () => {
-  it('etcd campaign_learner_must_vote: a voter that believes itself a learner still votes', () => {
+  it('etcd campaign_learner_must_vote: a voter that still believes that it is a learner grants its vote', () => {
     // n2 and n3 join n1 as voters. When n1 fails, n3 does not know yet that it is a voter.
     const cluster = new ScriptedCluster({ size: 1, spares: 2 });
     cluster.elect('n1');
@@ -174,7 +174,7 @@ describe('learners', () => {
     expect(cluster.node('n3').view.configuration.voters).toEqual(names('n1', 'n2', 'n3'));
   });
 
-  it('redpanda#8495: a learner never asks for votes, however long it waits and whoever tells it to', () => {
+  it('redpanda#8495: a learner never asks for votes, however long it waits, and even if it is told to campaign', () => {
     const cluster = new ScriptedCluster({ size: 1, learners: 1 });
     cluster.elect('n1');
     const { last } = cluster.node('n2').view;
@@ -203,7 +203,7 @@ describe('omission faults', () => {
     }
   }
 
-  it('decentralizedthoughts 2020: a leader that keeps a single link gives way to the one node that reaches everybody', () => {
+  it('decentralizedthoughts 2020: a leader that reaches only one peer is replaced by that peer, which reaches all nodes', () => {
     const cluster = new ScriptedCluster({ size: 5, limits: { electionTicks: 10, heartbeatTicks: 2 } });
     cluster.elect('n4');
     // Every node can reach only n2. Without check-quorum, n2 would follow n4 forever and refuse all other candidates.
@@ -223,7 +223,7 @@ describe('omission faults', () => {
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', term: settled, commit: 3 });
   });
 
-  it('decentralizedthoughts 2020: two nodes that lost sight of each other do not depose each other in turn', () => {
+  it('decentralizedthoughts 2020: a leader and a follower that cannot reach each other do not keep deposing each other', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { electionTicks: 10, heartbeatTicks: 2 } });
     cluster.elect('n1');
     // n3 no longer hears n1; n2 hears both.
@@ -236,7 +236,7 @@ describe('omission faults', () => {
     expect(cluster.node('n3').view.term).toBe(1);
   });
 
-  it('RedisLabs/raft#24: a leader that hears nobody stops, though everybody hears it, and another one is elected', () => {
+  it('RedisLabs/raft#24: a leader that can send but not receive steps down, and another leader is elected', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { electionTicks: 10, heartbeatTicks: 2 } });
     cluster.elect('n1');
     run(cluster, 60, (_, to) => to !== 'n1');

@@ -28,7 +28,7 @@ function stabilizeUpTo(cluster: ScriptedCluster, index: number): void {
 }
 
 describe('overlapping membership changes', () => {
-  it('hydro#3192: two removals begun by leaders that take turns never commit apart, whatever is lost on the way', () => {
+  it('hydro#3192: removals begun by successive leaders never commit on disjoint majorities, whichever messages are lost', () => {
     let [removals, leaders] = [0, 0];
     for (let seed = 1; seed <= 120; seed++) {
       const random = new SeededRandom(seed);
@@ -77,7 +77,7 @@ describe('overlapping membership changes', () => {
     expect(removals).toBeGreaterThan(130);
   });
 
-  it('etcd#11284: of two removals in quick succession the second waits for the first, so no term gets two leaders', () => {
+  it('etcd#11284: a second removal is refused until the first has completed, so no term gets two leaders', () => {
     const cluster = new ScriptedCluster({ size: 5 });
     cluster.elect('n1');
     expect(only(change(cluster, 'n1', '-n5'), 'membership-accepted')).toHaveLength(1);
@@ -104,7 +104,7 @@ describe('overlapping membership changes', () => {
     expect(cluster.node('n1').view.configuration).toEqual(configuration(names('n1', 'n2', 'n3')));
   });
 
-  it('openraft (interleaved changes): no call leaves a joint configuration behind, nor does a leader that dies in it', () => {
+  it('openraft (interleaved changes): the cluster always leaves a joint configuration, even if other changes are requested and the leader crashes', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 1 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n4', '-n3');
@@ -125,7 +125,7 @@ describe('overlapping membership changes', () => {
       expect(cluster.node(name).view.configuration).toEqual(configuration(names('n1', 'n2', 'n4')));
   });
 
-  it('camunda#60086: a joint configuration that a new leader found in its log is not left before it commits', () => {
+  it('camunda#60086: a new leader that finds a joint configuration in its log stays in that configuration until it has committed', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     change(cluster, 'n1', '-n3');
@@ -149,7 +149,7 @@ describe('overlapping membership changes', () => {
 });
 
 describe('leaders and members that leave', () => {
-  it('etcd#11038: a leader that was removed says nothing any more, and calls nobody to vote', () => {
+  it('etcd#11038: a removed leader sends no more messages, and starts no election', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { removedLeader: 'step-down' } });
     cluster.elect('n1');
     change(cluster, 'n1', '-n1');
@@ -160,7 +160,7 @@ describe('leaders and members that leave', () => {
     expect(cluster.node('n1').view.role).toBe('follower');
   });
 
-  it('etcd-io/raft#77, #79: a leader that is demoted leads through the joint configuration, and leaves with it', () => {
+  it('etcd-io/raft#77, #79: a demoted leader keeps leading during the joint configuration, and steps down when that configuration ends', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 1, limits: { removedLeader: 'step-down' } });
     cluster.elect('n1');
     change(cluster, 'n1', '~n1', '+n4');
@@ -182,7 +182,7 @@ describe('leaders and members that leave', () => {
     expect(textsOf(cluster.node('n4'))).toEqual(['x']);
   });
 
-  it('openraft#1805: a learner that was made a voter campaigns for its leader only once its disk knows', () => {
+  it("openraft#1805: a promoted learner obeys the leader's request to campaign only once its promotion is on its disk", () => {
     const cluster = new ScriptedCluster({ size: 1, learners: 1 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n2');
@@ -208,7 +208,7 @@ describe('leaders and members that leave', () => {
     expect(cluster.node('n2').view.role).toBe('candidate');
   });
 
-  it('openraft#1808: the members of a snapshot replace what a follower believed, uncommitted configurations included', () => {
+  it("openraft#1808: the configuration in a snapshot replaces the follower's configuration, even an uncommitted one", () => {
     const limits = { keepEntries: 0, keepEntriesForSlow: 0 };
     const cluster = new ScriptedCluster({ size: 3, spares: 1, limits });
     cluster.elect('n1');
@@ -244,7 +244,7 @@ describe('leaders and members that leave', () => {
     expect(cluster.node('n3').view.configuration).toEqual(members);
   });
 
-  it('openraft#1810: a follower that never answers holds nothing up, and gets no more than one append to answer', () => {
+  it('openraft#1810: a follower that never answers delays no commit, and is sent no further appends after the first', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
     stabilizeWithout(cluster, 'n3');
@@ -260,7 +260,7 @@ describe('leaders and members that leave', () => {
   });
 });
 
-describe('transfers that end', () => {
+describe('a leadership transfer ends', () => {
   const ENDS: Readonly<Record<string, (cluster: ScriptedCluster) => void>> = {
     'by the election timeout': (cluster) => {
       for (let count = 0; count < 10; count++) {
@@ -277,7 +277,7 @@ describe('transfers that end', () => {
   };
 
   for (const [how, end] of Object.entries(ENDS)) {
-    it(`hashicorp/raft#696, #413, #487, #570, #581: ${how}, and whoever leads then takes proposals`, () => {
+    it(`hashicorp/raft#696, #413, #487, #570, #581: ${how}, and the leader accepts proposals afterwards`, () => {
       let ended = 0;
       const cluster = new ScriptedCluster({
         size: 3,
@@ -308,7 +308,7 @@ describe('transfers that end', () => {
     });
   }
 
-  it('hashicorp/raft#696: at once, to nobody, to itself, to a learner, and to a voter that is being left behind', () => {
+  it('hashicorp/raft#696: at once if the target is an unknown node, the leader itself, a learner, or a voter that is being removed', () => {
     const cluster = new ScriptedCluster({ size: 3, learners: 1 });
     cluster.elect('n1');
     change(cluster, 'n1', '-n3');

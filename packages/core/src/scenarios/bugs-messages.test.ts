@@ -32,7 +32,7 @@ function rejected(previous: number, hint: number): AppendRejected {
 }
 
 describe('openraft: late messages', () => {
-  it('openraft cecb5de8: an acknowledgement of entries that were replaced since does not count for the new ones', () => {
+  it('openraft cecb5de8: an acknowledgement of entries that have since been replaced does not count for the new entries', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'lost');
@@ -64,7 +64,7 @@ describe('openraft: late messages', () => {
     expect(peer(cluster, 'n1', 'n2')?.match).toBe(0);
   });
 
-  it('openraft fbbf37b1: a rejection that comes late takes nothing back of what a follower holds', () => {
+  it("openraft fbbf37b1: a late rejection does not lower the follower's match index", () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b', 'c');
@@ -84,7 +84,7 @@ describe('openraft: late messages', () => {
     expect(cluster.nodes.map(({ view }) => view.commit)).toEqual([5, 5, 5]);
   });
 
-  it('openraft#1500: a heartbeat to a follower that lacks entries neither commits them nor removes any', () => {
+  it('openraft#1500: a heartbeat makes a lagging follower neither commit nor remove any entries', () => {
     const cluster = new ScriptedCluster({ size: 3, disks: { n3: diskOf([1, 1, 1], 1) } });
     cluster.step('n1', { type: 'campaign' });
     cluster.step('n1', { type: 'campaign' });
@@ -104,7 +104,7 @@ describe('openraft: late messages', () => {
     expect(cluster.node('n3').view).toMatchObject({ last: 5, commit: 5 });
   });
 
-  it('openraft#1960: completions of writes that are told out of order, or of which only the last is told, all count', () => {
+  it('openraft#1960: all completed writes count, even if their completions are reported out of order, or only the last is reported', () => {
     const cluster = new ScriptedCluster({ size: 1 });
     const sequences: number[] = [];
     const write = (command: string): void => {
@@ -121,7 +121,7 @@ describe('openraft: late messages', () => {
     expect(cluster.node('n1').view).toMatchObject({ durable: 4, commit: 4 });
   });
 
-  it('openraft 511f33c7: answers to a pre-vote that is over change nothing, neither for the winner nor for a loser', () => {
+  it('openraft 511f33c7: late answers to a finished pre-vote affect neither the winner nor any other node', () => {
     const cluster = new ScriptedCluster({ size: 5 });
     cluster.tick('n1', 60);
     cluster.stabilize(({ message }) => message.type === 'pre-vote-request');
@@ -145,7 +145,7 @@ describe('openraft: late messages', () => {
 });
 
 describe('etcd: late and lost messages', () => {
-  it('etcd async_storage_writes_append_aba_race: a write that ends late does not vouch for what replaced its entries', () => {
+  it('etcd async_storage_writes_append_aba_race: a write that completes late does not make the entries that replaced its entries count as durable', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'of n1');
@@ -180,7 +180,7 @@ describe('etcd: late and lost messages', () => {
     expect(peer(cluster, 'n3', 'n2')?.match).toBe(2);
   });
 
-  it('etcd 76f1249: an append that begins before a follower’s log does is answered with what is committed', () => {
+  it('etcd 76f1249: a follower answers an append that begins in the compacted part of its log with its commit index', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b', 'c', 'd');
@@ -203,7 +203,7 @@ describe('etcd: late and lost messages', () => {
     expect(cluster.node('n2').view).toMatchObject({ firstStored: 6, last: 7, commit: 5 });
   });
 
-  it('etcd 0c22de0: a rejection that points before what the leader compacted makes it send a snapshot', () => {
+  it('etcd 0c22de0: the leader sends a snapshot if a rejection points into the compacted part of its log', () => {
     const limits = { keepEntries: 0, keepEntriesForSlow: 0 };
     const cluster = new ScriptedCluster({ size: 3, limits });
     cluster.elect('n1');
@@ -224,7 +224,7 @@ describe('etcd: late and lost messages', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c']);
   });
 
-  it('etcd-io/raft#149, raft-rs#557: what is sent next always lies behind what a follower is known to hold', () => {
+  it("etcd-io/raft#149, raft-rs#557: a follower's next index is always greater than its match index", () => {
     for (let seed = 1; seed <= 8; seed++) {
       const random = new SeededRandom(seed);
       const cluster = new ScriptedCluster({ size: 3, limits: { maxAppendBytes: 1 } });
@@ -244,7 +244,7 @@ describe('etcd: late and lost messages', () => {
     }
   });
 
-  it('etcd e419ba5: bytes on their way to a follower that were lost do not narrow the window for good', () => {
+  it('etcd e419ba5: lost appends do not permanently shrink the window of bytes in flight to a follower', () => {
     const limits = { maxInflightBytes: 8, maxAppendBytes: 4 };
     const cluster = new ScriptedCluster({ size: 3, limits });
     cluster.elect('n1');
@@ -260,7 +260,7 @@ describe('etcd: late and lost messages', () => {
     expect(peer(cluster, 'n1', 'n2')).toMatchObject({ state: 'replicate', match: 61 });
   });
 
-  it('etcd#14633: a window full of lost appends is noticed by the answer to the next heartbeat', () => {
+  it('etcd#14633: if all appends in a full window are lost, the leader notices at the next heartbeat response', () => {
     const limits = { maxInflightAppends: 2, maxAppendBytes: 1 };
     const cluster = new ScriptedCluster({ size: 3, limits });
     cluster.elect('n1');
@@ -275,7 +275,7 @@ describe('etcd: late and lost messages', () => {
 });
 
 describe('raft-rs', () => {
-  it('raft-rs#561: a leader that applied what its disk lacks applies nothing further on that ground once it follows', () => {
+  it('raft-rs#561: a leader that applied entries before they were on its disk applies no uncommitted entry after it becomes a follower', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'committed');

@@ -21,8 +21,8 @@ import {
   textsOf,
 } from '../testing/internal/scripting.ts';
 
-describe('what proofs found in etcd-io/raft', () => {
-  it('etcd-io/raft#551: nobody is asked to vote for entries that a crash can still take from the candidate', () => {
+describe('bugs that formal proofs found in etcd-io/raft', () => {
+  it('etcd-io/raft#551: a candidate requests no votes while a crash could still shorten its log', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a');
@@ -45,7 +45,7 @@ describe('what proofs found in etcd-io/raft', () => {
     expect(cluster.node('n2').disk.hardState).toEqual({ term: 2, votedFor: null });
   });
 
-  it('etcd-io/raft#558: a node that restarts goes by the newest members in its log, whatever it knew to be committed', () => {
+  it('etcd-io/raft#558: a restarted node uses the newest configuration in its log, regardless of its commit index', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 2 });
     cluster.elect('n1');
     for (const word of ['+n4', '+n5']) {
@@ -68,7 +68,7 @@ describe('what proofs found in etcd-io/raft', () => {
     expect(cluster.node('n2').view.role).toBe('candidate');
   });
 
-  it('etcd-io/raft (a limit of 0): appends of at most no bytes carry one entry each, and all are applied', async () => {
+  it('etcd-io/raft (a limit of 0): with maxAppendBytes set to 0, each append still carries one entry, and all entries are applied', async () => {
     const cluster = new RunningCluster(3, { options: { maxAppendBytes: 0 } });
     await cluster.start();
     const leader = await cluster.leader();
@@ -77,7 +77,7 @@ describe('what proofs found in etcd-io/raft', () => {
     await cluster.stop();
   });
 
-  it('etcd-io/raft (an empty change): it never reaches the log, in a joint configuration or outside one', () => {
+  it('etcd-io/raft (an empty change): an empty membership change never reaches the log, whether or not the configuration is joint', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     expect(only(change(cluster, 'n1'), 'membership-refused')).toMatchObject([{ reason: 'invalid' }]);
@@ -88,8 +88,8 @@ describe('what proofs found in etcd-io/raft', () => {
   });
 });
 
-describe('what proofs found in hashicorp/raft', () => {
-  it('hashicorp/raft (a deposed replicator): what was read for a follower is not sent once the leader is deposed', () => {
+describe('bugs that formal proofs found in hashicorp/raft', () => {
+  it('hashicorp/raft (a deposed replicator): a deposed leader does not send the entries that it was loading for a follower', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.step('n1', { type: 'step-down' });
@@ -99,7 +99,7 @@ describe('what proofs found in hashicorp/raft', () => {
     expect(cluster.step('n1', { type: 'entries-loaded', ...loaded })).toEqual([]);
   });
 
-  it('hashicorp/raft#746: a crash around a vote never leaves the new term with the candidate of the old one', () => {
+  it("hashicorp/raft#746: a crash during a vote never leaves the new term stored with the previous term's vote", () => {
     for (const [completed, hardState] of [
       [0, { term: 1, votedFor: 'n1' }],
       [1, { term: 2, votedFor: 'n3' }],
@@ -116,7 +116,7 @@ describe('what proofs found in hashicorp/raft', () => {
     }
   });
 
-  it('hashicorp/raft (a stopping node): the state machine gets the beginning of what is committed, without a gap', async () => {
+  it('hashicorp/raft (a stopping node): the state machine gets a prefix of the committed entries, without a gap', async () => {
     const cluster = new RunningCluster(1);
     await cluster.start();
     const { node, machine } = await cluster.leader();
@@ -132,7 +132,7 @@ describe('what proofs found in hashicorp/raft', () => {
     expect(machine.text).toBe(texts.join('').slice(0, machine.text.length));
   });
 
-  it('hashicorp/raft#697: a snapshot that comes after the follower has passed it takes nothing back', () => {
+  it('hashicorp/raft#697: a snapshot that arrives after the follower has advanced beyond it rolls nothing back', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a');

@@ -59,7 +59,7 @@ describe('etcd: confirmations of reads', () => {
     expect(cluster.node('n1').view.role).toBe('follower');
   });
 
-  it('etcd#20418: a read that is asked for again gets a name of its own, and no later read takes its answers', () => {
+  it('etcd#20418: a retried read request gets a new id, and answers to earlier requests do not confirm a later read', () => {
     const cluster = ledByN1();
     ask(cluster, 'n2', 7);
     stabilizeAmong(cluster, 'n1', 'n2', 'n3');
@@ -89,7 +89,7 @@ describe('etcd: confirmations of reads', () => {
     expect(cluster.node('n2').reads).toEqual([{ id: 9, index: 2 }]);
   });
 
-  it('etcd#20418: an answer that was meant for a node before its restart is void afterwards', () => {
+  it('etcd#20418: a restarted node ignores the answer to a read that it requested before the restart', () => {
     const cluster = ledByN1();
     ask(cluster, 'n2', 1);
     const before = requestOf(cluster);
@@ -107,7 +107,7 @@ describe('etcd: confirmations of reads', () => {
     expect(cluster.node('n2').reads).toEqual([]);
   });
 
-  it('etcd#20418: an acknowledgement of the same leader’s earlier term confirms nothing', () => {
+  it('etcd#20418: an acknowledgement from an earlier term of the same leader confirms no read', () => {
     const cluster = ledByN1();
     ask(cluster, 'n1', 1);
     deliver(cluster, { to: 'n2', type: 'heartbeat-request' });
@@ -126,7 +126,7 @@ describe('etcd: confirmations of reads', () => {
     expect(cluster.node('n1').reads).toEqual([]);
   });
 
-  it('etcd#7331, TiKV#6340, RedisRaft#18: a new leader answers no read before it committed an entry of its term', () => {
+  it('etcd#7331, TiKV#6340, RedisRaft#18: a new leader answers no read until it has committed an entry of its own term', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeWithout(cluster, 'n3');
@@ -166,7 +166,7 @@ function stabilizeWithoutAppends(cluster: ScriptedCluster): void {
 }
 
 describe('other implementations: confirmations of reads', () => {
-  it('TiKV#7971, #10347: reads that share a confirmation keep an index each, none from before it was asked for', () => {
+  it('TiKV#7971, #10347: each read keeps its own index, and is confirmed only by a round that began after the read was requested', () => {
     const cluster = ledByN1();
     ask(cluster, 'n1', 1);
     const firstRound = hold(cluster, { to: 'n2', type: 'heartbeat-request' });
@@ -193,7 +193,7 @@ describe('other implementations: confirmations of reads', () => {
     expect(cluster.node('n1').reads).toEqual([{ id: 2, index: 2 }]);
   });
 
-  it('TiKV#4688, openraft#1747: a lease answers no read while a leadership transfer is in progress', () => {
+  it('TiKV#4688, openraft#1747: a leader answers no read from its lease while a leadership transfer is in progress', () => {
     const cluster = withLease();
     ask(cluster, 'n1', 1, 101);
     expect(cluster.node('n1').reads.splice(0)).toEqual([{ id: 1, index: 1 }]);
@@ -208,7 +208,7 @@ describe('other implementations: confirmations of reads', () => {
     expect(cluster.network.filter(fits({ type: 'heartbeat-request' }))).toHaveLength(2);
   });
 
-  it('openraft#1749: a lease does not come back after a transfer that failed, for its heir may still win', () => {
+  it('openraft#1749: a leader does not use its lease again after a failed transfer, because the target may still win', () => {
     const cluster = withLease();
     cluster.step('n1', { type: 'transfer', to: cluster.node('n2').id });
     const late = hold(cluster, { type: 'timeout-now' });
@@ -226,7 +226,7 @@ describe('other implementations: confirmations of reads', () => {
     expect(cluster.node('n1').reads).toEqual([]);
   });
 
-  it('openraft#1747: rounds of reads do not keep the others from electing the heir', () => {
+  it('openraft#1747: heartbeat rounds for reads do not keep the other nodes from electing the target of a transfer', () => {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'transfer', to: cluster.node('n2').id });
     const asked = hold(cluster, { type: 'timeout-now' });
@@ -242,7 +242,7 @@ describe('other implementations: confirmations of reads', () => {
     expect(cluster.node('n1').reads).toEqual([]);
   });
 
-  it('hashicorp/raft#359, d-engine#381: a leader that nobody confirms answers no read, and refuses them in the end', () => {
+  it('hashicorp/raft#359, d-engine#381: a leader that no peer confirms answers no reads, and eventually refuses them', () => {
     const cluster = ledByN1({ electionTicks: 10 });
     const refusals: Effect[] = [];
     for (let id = 1; id <= 30; id++) {
@@ -254,7 +254,7 @@ describe('other implementations: confirmations of reads', () => {
     expect(refusals).toEqual([{ type: 'reads-refused', id: Number.MAX_SAFE_INTEGER, leader: null }]);
   });
 
-  it('async-raft: a read in a joint configuration is confirmed by a majority of each half, not of both together', () => {
+  it('async-raft: a read in a joint configuration needs a majority of each half, not just a majority of all voters together', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 2 });
     cluster.elect('n1');
     change(cluster, 'n1', '+n4', '+n5', '-n2', '-n3');

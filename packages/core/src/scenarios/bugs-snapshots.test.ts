@@ -22,7 +22,7 @@ import { settlePromises } from '../testing/virtual-clock.ts';
 const COMPACT = { keepEntries: 0, keepEntriesForSlow: 0 };
 
 describe('snapshots for followers', () => {
-  it('openraft#1828: a leader whose whole log is compacted serves a follower of which it knows nothing', () => {
+  it('openraft#1828: a leader whose whole log is compacted brings a follower up to date that has never answered it', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: COMPACT });
     cluster.crash('n3');
     cluster.elect('n1');
@@ -58,7 +58,7 @@ describe('snapshots for followers', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c']);
   });
 
-  it('hashicorp/raft#697: a snapshot takes the place of a log that contradicts it, and appends go on behind it', () => {
+  it('hashicorp/raft#697: a snapshot replaces a log that contradicts it, and appends continue after the snapshot', () => {
     const [empty, stale] = [diskOf([], 1), diskOf([1, 1, 1, 1, 1], 1)];
     const cluster = new ScriptedCluster({
       size: 3,
@@ -82,7 +82,7 @@ describe('snapshots for followers', () => {
     expect(cluster.node('n1').view.peers.find(({ id }) => id === 'n3')?.state).toBe('replicate');
   });
 
-  it('openraft#1892: a snapshot that contradicts what is committed is not taken, whatever it is called', () => {
+  it('openraft#1892: a snapshot that contradicts committed entries is refused, whatever its id', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b');
@@ -108,7 +108,7 @@ describe('snapshots for followers', () => {
     expect(cluster.node('n2').view.configuration).toEqual(configuration(names('n1', 'n2', 'n3')));
   });
 
-  it('openraft#1892: nor one from before what is committed, which would take entries back', () => {
+  it('openraft#1892: a snapshot that ends before the commit index is not installed, because that would roll entries back', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b', 'c');
@@ -125,7 +125,7 @@ describe('snapshots for followers', () => {
 });
 
 describe('restarts', () => {
-  it('openraft#1246: a sole node applies everything again that it had committed', () => {
+  it('openraft#1246: a single node reapplies all entries that it had committed', () => {
     const cluster = new ScriptedCluster({ size: 1, limits: COMPACT });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b');
@@ -141,7 +141,7 @@ describe('restarts', () => {
     expect(textsOf(cluster.node('n1'))).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('openraft 97d92771: nobody reads after a restart of all before everything acknowledged is applied again', () => {
+  it('openraft 97d92771: after all nodes restart, no read is answered until all acknowledged entries have been reapplied', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a');
@@ -166,7 +166,7 @@ describe('restarts', () => {
     expect(textsOf(cluster.node('n2'))).toEqual(['a', 'b', 'c']);
   });
 
-  it('hashicorp/raft 1.4.0: after a snapshot was installed the log goes on right behind it, on the disk too', () => {
+  it('hashicorp/raft 1.4.0: after a snapshot is installed, the log continues directly after it, in memory and on disk', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: COMPACT });
     cluster.elect('n1');
     cluster.crash('n3');
@@ -203,7 +203,7 @@ describe('running nodes', () => {
   let cluster: RunningCluster;
   afterEach(() => cluster.stop());
 
-  it('openraft#1829: a snapshot that is asked for while one is being made is made afterwards', async () => {
+  it('openraft#1829: a snapshot that is requested while another is being written is taken afterwards', async () => {
     cluster = new RunningCluster(1, { snapshots: (previous) => new GatedStore(previous) });
     await cluster.start();
     const only = await cluster.leader();
@@ -227,7 +227,7 @@ describe('running nodes', () => {
     expect(cluster.member('n1').machine.text).toBe('ab');
   });
 
-  it('openraft#1829: nor is one lost that fell due meanwhile, though nothing is proposed afterwards', async () => {
+  it('openraft#1829: a snapshot that becomes due while another is being written is taken afterwards, even without further proposals', async () => {
     const options = { snapshotEveryEntries: 3 };
     cluster = new RunningCluster(1, { options, snapshots: (previous) => new GatedStore(previous) });
     await cluster.start();
@@ -242,7 +242,7 @@ describe('running nodes', () => {
     await cluster.until(() => only.node.status().snapshot >= 7);
   });
 
-  it('openraft#1246: a sole node that restarts serves what it held', async () => {
+  it('openraft#1246: a single node serves its earlier state after a restart', async () => {
     cluster = new RunningCluster(1, { options: { snapshotEveryEntries: 3, keepEntries: 0 } });
     await cluster.start();
     for (const letter of 'abcde') await cluster.propose(await cluster.leader(), letter);
@@ -252,7 +252,7 @@ describe('running nodes', () => {
     expect(again.machine.text).toBe('abcde');
   });
 
-  it('openraft#1810: a follower that takes a snapshot and never ends holds up neither the leader nor the others', async () => {
+  it('openraft#1810: a snapshot transfer that never ends blocks neither the leader nor the other follower', async () => {
     const stuck = new Promise<never>(() => undefined);
     cluster = new RunningCluster(3, {
       options: { snapshotEveryEntries: 4, keepEntries: 0, keepEntriesForSlow: 0 },
@@ -285,7 +285,7 @@ describe('running nodes', () => {
 });
 
 describe('Jepsen: Redis-Raft 1b3fbf6', () => {
-  it('Jepsen Redis-Raft: an append that repeats itself for ever is answered each time, and ends', () => {
+  it('Jepsen Redis-Raft: an append that is duplicated many times is stored once, and causes no endless exchange of messages', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.propose('n1', 'a');
@@ -297,7 +297,7 @@ describe('Jepsen: Redis-Raft 1b3fbf6', () => {
     expect(cluster.node('n2').view.last).toBe(2);
   });
 
-  it('Jepsen Redis-Raft: what was acknowledged survives the failure of any leader, one after the other', () => {
+  it('Jepsen Redis-Raft: acknowledged commands survive when one leader after another crashes', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: COMPACT });
     const acknowledged: string[] = [];
     for (let round = 0; round < 12; round++) {

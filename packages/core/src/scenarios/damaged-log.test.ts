@@ -57,7 +57,7 @@ describe('a node that lost entries it had acknowledged', () => {
     expect(termsOf(cluster, 'n3').slice(0, 2)).toEqual([1, 2]);
   });
 
-  it('does not campaign, neither after a timeout nor on request', () => {
+  it('does not campaign, either after a timeout or on request', () => {
     const cluster = damaged();
     cluster.tick('n3', 1000);
     cluster.step('n3', { type: 'campaign' });

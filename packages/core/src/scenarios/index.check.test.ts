@@ -59,7 +59,7 @@ describe('the index of scenarios', () => {
     expect(missing.filter((why) => why !== null)).toEqual([]);
   });
 
-  it('names every story', () => {
+  it('names every story in the folder interaction/stories', () => {
     const named = new Set(parts.flatMap(rowsOf).flatMap(({ proofs }) => proofs));
     const stories = readdirSync(join(CORE, 'src', 'interaction', 'stories'));
     expect(stories.filter((story) => !named.has(`stories/${story}`))).toEqual([]);

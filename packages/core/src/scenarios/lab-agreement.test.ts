@@ -8,8 +8,8 @@ afterEach(async () => {
   await cluster.stop();
 });
 
-describe('agreement, among real nodes', () => {
-  it('applies commands one after the other, at consecutive indices, on all servers', async () => {
+describe('agreement in a cluster of real nodes', () => {
+  it('all servers apply the commands in order, at consecutive indexes', async () => {
     cluster = await ledgers(3);
     const indices: number[] = [];
     for (const text of ['a', 'b', 'c']) {
@@ -21,7 +21,7 @@ describe('agreement, among real nodes', () => {
     for (const { machine } of cluster.members) expect(machine.texts).toEqual(['a', 'b', 'c']);
   });
 
-  it('sends each command to each peer once, however long it is', async () => {
+  it('the leader sends each command to each peer only once, however long the command is', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     cluster.hub.resetTraffic();
@@ -34,7 +34,7 @@ describe('agreement, among real nodes', () => {
     expect(cluster.hub.traffic.payload).toBe(2 * bytes);
   });
 
-  it('goes on without a follower, and stops without two of three', async () => {
+  it('a cluster of three keeps committing without one follower, and stops without both followers', async () => {
     cluster = await ledgers(3);
     await one(cluster, '101');
     const leader = await cluster.elected();
@@ -52,7 +52,7 @@ describe('agreement, among real nodes', () => {
     expect(cluster.members.some(({ machine }) => machine.texts.includes('104'))).toBe(false);
   });
 
-  it('goes on without its leader, and stops when the next one is gone as well', async () => {
+  it('a cluster of three keeps committing without its leader, and stops when the next leader is cut off too', async () => {
     cluster = await ledgers(3);
     await one(cluster, '101');
     const first = await cluster.elected();
@@ -66,7 +66,7 @@ describe('agreement, among real nodes', () => {
     expect(cluster.members.some(({ machine }) => machine.texts.includes('104'))).toBe(false);
   });
 
-  it('brings a follower that was away up to date, and then needs nobody in particular', async () => {
+  it('a follower that was cut off catches up, and then applies new commands with the others', async () => {
     cluster = await ledgers(3);
     await one(cluster, '101');
     const leader = await cluster.elected();
@@ -83,7 +83,7 @@ describe('agreement, among real nodes', () => {
     expect(follower.machine.texts).toEqual(['101', '102', '103', '104', '105', '106']);
   });
 
-  it('commits nothing while three of five are away, and agrees again when they are back', async () => {
+  it('a cluster of five commits nothing while three nodes are cut off, and agrees again when they return', async () => {
     cluster = await ledgers(5);
     await one(cluster, '10');
     const leader = await cluster.elected();
@@ -99,7 +99,7 @@ describe('agreement, among real nodes', () => {
       expect(machine.texts.filter((text) => text !== '20')).toEqual(['10', '30', '1000']);
   });
 
-  it('gives commands of one moment an index each', async () => {
+  it('commands that are proposed at the same time each get their own index', async () => {
     cluster = await ledgers(3);
     const leader = await cluster.elected();
     const texts = ['a', 'b', 'c', 'd', 'e'];
@@ -111,7 +111,7 @@ describe('agreement, among real nodes', () => {
       expect(cluster.agreement.at(index)).toBe(texts[position]);
   });
 
-  it('has a leader that was cut off give up what only it has, whoever led meanwhile', async () => {
+  it('a leader that was cut off discards the entries that only it has, even after several changes of leader', async () => {
     cluster = await ledgers(3);
     await one(cluster, '101');
     const first = await cluster.elected();
@@ -128,7 +128,7 @@ describe('agreement, among real nodes', () => {
     expect(first.events.some(({ type }) => type === 'truncated')).toBe(true);
   });
 
-  it('backs up quickly over many entries that did not commit', async () => {
+  it("a leader backs up quickly over many uncommitted entries in its followers' logs", async () => {
     cluster = await ledgers(5);
     await one(cluster, 'begin');
     const first = await cluster.elected();
@@ -175,7 +175,7 @@ describe('the number of messages among real nodes', () => {
     return requests.reduce((sum, [, count]) => sum + count, 0);
   }
 
-  it('takes few requests to elect the first leader', async () => {
+  it('is small for electing the first leader', async () => {
     cluster = await ledgers(3);
     await cluster.elected();
     await cluster.run(100);
@@ -183,7 +183,7 @@ describe('the number of messages among real nodes', () => {
     expect(sent()).toBeLessThanOrEqual(30);
   });
 
-  it('takes few requests for ten commands', async () => {
+  it('is small for committing ten commands', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -196,7 +196,7 @@ describe('the number of messages among real nodes', () => {
     expect(sent()).toBeLessThanOrEqual((commands + 1 + 3) * 3);
   });
 
-  it('takes few requests in a second in which nothing happens', async () => {
+  it('is small during an idle second', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     await cluster.run(200);

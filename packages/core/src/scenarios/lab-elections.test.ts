@@ -16,8 +16,8 @@ function terms(): ReadonlySet<number | undefined> {
   return new Set(cluster.connected.map(({ node }) => node?.status().term));
 }
 
-describe('elections, in real nodes', () => {
-  it('elects one leader, whom everybody knows and keeps for as long as nothing fails', async () => {
+describe('a cluster of real nodes', () => {
+  it('elects one leader, which all nodes know and keep as long as nothing fails', async () => {
     cluster = await ledgers(3);
     const { id } = await cluster.elected();
     await cluster.until(() => cluster.up.every(({ node }) => node?.status().leader === id));
@@ -28,7 +28,7 @@ describe('elections, in real nodes', () => {
     expect([...terms()]).toEqual(before);
   });
 
-  it('replaces a leader that is cut off, and is not disturbed when it comes back', async () => {
+  it('replaces a leader that is cut off, and is not disturbed when the old leader returns', async () => {
     cluster = await ledgers(3);
     const first = await cluster.elected();
     cluster.hub.cut.add(first.id);
@@ -41,7 +41,7 @@ describe('elections, in real nodes', () => {
     expect([...terms()], 'who comes back makes nobody campaign').toEqual([term]);
   });
 
-  it('is not disturbed by a follower that is heard and hears nobody', async () => {
+  it('is not disturbed by a follower that can send but not receive', async () => {
     cluster = await ledgers(3);
     const leader = await cluster.elected();
     const { term } = leader.node?.status() ?? {};
@@ -58,7 +58,7 @@ describe('elections, in real nodes', () => {
     expect([...terms()]).toEqual([term]);
   });
 
-  it('has no leader without a majority, and one as soon as there is a majority again', async () => {
+  it('has no leader without a majority, and elects a leader as soon as there is a majority again', async () => {
     cluster = await ledgers(3);
     const first = await cluster.elected();
     const [other, third] = cluster.followersOf(first);
@@ -74,7 +74,7 @@ describe('elections, in real nodes', () => {
     expect(leaders()).toEqual([next.id]);
   });
 
-  it('has exactly one leader whichever three of seven are cut off, ten times over', async () => {
+  it('has exactly one leader whichever three of its seven nodes are cut off, in ten successive rounds', async () => {
     cluster = await ledgers(7, { seed: 7 });
     await cluster.elected();
     for (let round = 0; round < 10; round++) {

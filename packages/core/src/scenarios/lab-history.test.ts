@@ -17,27 +17,27 @@ const last =
     items;
 
 describe('the linearizability check for histories', () => {
-  it('lets operations that overlap take either order', () => {
+  it('allows overlapping operations to take effect in either order', () => {
     const history = [operation('a', 0, 5), operation('b', 1, 4), operation(['b'], 2, 6)];
     expect(whyNotLinearizable(history, last('b', 'a'))).toBeNull();
   });
 
-  it('objects to a read that misses what was acknowledged before it began', () => {
+  it('rejects a read that misses an append which was acknowledged before the read began', () => {
     const history = [operation('a', 0, 1), operation([], 2, 3)];
     expect(whyNotLinearizable(history, last('a'))).toContain('had ended before');
   });
 
-  it('objects to a read that sees less than one before it', () => {
+  it('rejects a read that sees fewer items than an earlier read', () => {
     const history = [operation('a', 0, 9), operation(['a'], 1, 2), operation([], 3, 4)];
     expect(whyNotLinearizable(history, last('a'))).toContain('had ended before');
   });
 
-  it('objects to an append that comes before what had ended when it began', () => {
+  it('rejects an append that is ordered before another append which had ended before it began', () => {
     const history = [operation('a', 0, 1), operation('b', 2, 3)];
     expect(whyNotLinearizable(history, last('b', 'a'))).toContain('had ended before');
   });
 
-  it('objects to items that are lost, doubled, out of nowhere, or seen in another order', () => {
+  it('rejects items that are lost, duplicated, never appended, or seen in a different order', () => {
     const history = [operation('a', 0, 1), operation('b', 0, 1)];
     expect(whyNotLinearizable(history, last('a'))).toContain('lost');
     expect(whyNotLinearizable(history, last('a', 'b', 'a'))).toContain('twice');
@@ -46,7 +46,7 @@ describe('the linearizability check for histories', () => {
     expect(whyNotLinearizable(seen, last('a', 'b'))).toContain('does not begin with');
   });
 
-  it('lets what was never answered have happened or not', () => {
+  it('accepts an unanswered operation whether or not it took effect', () => {
     const history = [operation('a', 0, Infinity), operation('b', 1, 2)];
     expect(whyNotLinearizable(history, last('b', 'a'))).toBeNull();
     expect(whyNotLinearizable(history, last('b'))).toBeNull();

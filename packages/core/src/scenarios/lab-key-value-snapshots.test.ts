@@ -32,7 +32,7 @@ async function expectShortLogs(): Promise<void> {
 }
 
 describe('a replicated key-value store with snapshots', () => {
-  it('brings a server that was away up to date by a snapshot, which then serves with one other', async () => {
+  it('brings a server that was cut off up to date with a snapshot, and can then serve with only that server and the leader', async () => {
     cluster = storeCluster({ seed: 1, servers: 3, clients: 0, snapshots: true });
     await cluster.start(3);
     const leader = await cluster.elected();
@@ -54,7 +54,7 @@ describe('a replicated key-value store with snapshots', () => {
     expect(await cluster.judge()).toBeNull();
   });
 
-  it('keeps logs short, and snapshots of one small key small, however often it was written', async () => {
+  it('keeps its logs short and its snapshots small, however often one small key is overwritten', async () => {
     cluster = storeCluster({ seed: 2, servers: 3, clients: 0, snapshots: true });
     await cluster.start(3);
     const clerk = cluster.clerk();
@@ -72,7 +72,7 @@ describe('a replicated key-value store with snapshots', () => {
     }
   });
 
-  it('answers commands no slower for its snapshots', async () => {
+  it('is not slowed down by taking snapshots', async () => {
     cluster = storeCluster({ seed: 3, servers: 3, clients: 0, snapshots: true });
     await cluster.start(3);
     await cluster.elected();

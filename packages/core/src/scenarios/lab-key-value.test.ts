@@ -42,7 +42,7 @@ describe('a replicated key-value store', () => {
     expect(elections()).toBe(1);
   });
 
-  it('answers at least three commands one after the other in the time of a heartbeat', async () => {
+  it('answers at least three sequential commands per heartbeat interval', async () => {
     cluster = new StoreCluster({ diskMs: 2, stepMs: 1, node: { heartbeatMs: 100 } });
     await cluster.start(3);
     await cluster.elected();
@@ -70,7 +70,7 @@ describe('a replicated key-value store', () => {
     expect(repeated, 'requests that came again').toBeGreaterThan(3);
   });
 
-  it('answers nobody in the smaller part of a partition, and everybody once it has healed', async () => {
+  it('answers no request in the minority side of a partition, and serves on all nodes once the partition has healed', async () => {
     cluster = storeCluster({ seed: 5, servers: 5, clients: 0 });
     await cluster.start(5);
     const leader = await cluster.elected();

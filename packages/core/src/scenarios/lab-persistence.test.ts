@@ -24,7 +24,7 @@ async function leaderAndOthers(): Promise<[Member<Ledger, string>, readonly Memb
 }
 
 describe('the data that real nodes keep on disk', () => {
-  it('is all there after every server went down, then one at a time', async () => {
+  it('survives a crash of all servers at once, followed by crashes of one server at a time', async () => {
     cluster = await ledgers(3, { diskMs });
     await one(cluster, '11');
     for (const member of cluster.members) await cluster.crash(member);
@@ -46,7 +46,7 @@ describe('the data that real nodes keep on disk', () => {
     expectTexts(['11', '12', '13', '14', '15', '16']);
   });
 
-  it('carries the log from one majority to the next, of which no server was in both', async () => {
+  it('carries the log from one majority to the next, even if no server stays up in between', async () => {
     cluster = await ledgers(5, { diskMs, seed: 2 });
     const texts: string[] = [];
     const commit = async (servers: number): Promise<void> => {
@@ -75,7 +75,7 @@ describe('the data that real nodes keep on disk', () => {
     expectTexts(texts);
   });
 
-  it('outlives a leader that is cut off and goes down with one follower', async () => {
+  it('survives when the only two servers that have an entry crash, and only the leader restarts at first', async () => {
     cluster = await ledgers(3, { diskMs });
     await one(cluster, '101');
     const [leader, [first, second]] = await leaderAndOthers();
@@ -92,7 +92,7 @@ describe('the data that real nodes keep on disk', () => {
     expectTexts(['101', '102', '103', '104']);
   });
 
-  it('does not have what no disk had when all went down', async () => {
+  it('lacks a command that had reached no disk when all servers crashed', async () => {
     cluster = await ledgers(3, { diskMs });
     await one(cluster, 'kept');
     const leader = await cluster.elected();
@@ -106,7 +106,7 @@ describe('the data that real nodes keep on disk', () => {
     expectTexts(['kept', 'next']);
   });
 
-  it('agrees however leaders go down in the middle of replication (figure 8)', async () => {
+  it('ends up the same on all servers, even if leaders keep crashing in the middle of replication (figure 8)', async () => {
     cluster = await ledgers(5, { seed: 8, stepMs: 2, node });
     await one(cluster, 'first');
     const { random, hub } = cluster;

@@ -74,27 +74,27 @@ describe('snapshots of real nodes', () => {
     expect(countOf('snapshot-installed'), 'nobody was far behind').toBe(0);
   });
 
-  it('bring back servers that were cut off', async () => {
+  it('bring servers that were cut off up to date', async () => {
     await comeAndGo('cut', FAIR, 2);
     expect(countOf('snapshot-installed')).toBeGreaterThan(5);
   });
 
-  it('bring back servers that were cut off, on an unreliable network', async () => {
+  it('bring servers that were cut off up to date, on an unreliable network', async () => {
     await comeAndGo('cut', ROUGH, 3);
     expect(countOf('snapshot-installed')).toBeGreaterThan(5);
   });
 
-  it('bring back servers that went down', async () => {
+  it('bring servers that crashed up to date', async () => {
     await comeAndGo('crash', FAIR, 4);
     expect(countOf('snapshot-installed')).toBeGreaterThan(5);
   });
 
-  it('bring back servers that went down, on an unreliable network', async () => {
+  it('bring servers that crashed up to date, on an unreliable network', async () => {
     await comeAndGo('crash', ROUGH, 5);
     expect(countOf('snapshot-installed')).toBeGreaterThan(5);
   });
 
-  it('bring back all servers after all of them went down, again and again', async () => {
+  it('restore the state of every server each time that all servers crash', async () => {
     cluster = await ledgers(3, { seed: 6, node, diskMs: 2 });
     for (let round = 0; round < 5; round++) {
       const leader = await cluster.elected();
@@ -115,7 +115,7 @@ describe('snapshots of real nodes', () => {
     expect(cluster.members[0]?.machine.texts).toHaveLength(5 * 17);
   });
 
-  it('are taken further by what is logged after a restart (a snapshot, a restart, some more, a restart)', async () => {
+  it('are combined with the entries that were logged after them, across two restarts', async () => {
     cluster = await ledgers(3, { seed: 7, node, diskMs: 2 });
     const all: string[] = [];
     const commit = async (count: number): Promise<void> => {

@@ -22,7 +22,7 @@ async function expectEverywhere(items: readonly string[]): Promise<void> {
 }
 
 describe('a replicated state machine', () => {
-  it('executes what is submitted on every server, and answers what the state machine answered', async () => {
+  it("executes each submitted command on every server, and returns the command's result", async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     const leader = await cluster.elected();
@@ -35,7 +35,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(items);
   });
 
-  it('answers each of many submitters of one moment what came of its own command', async () => {
+  it('gives each of many concurrent clients the result of its own command', async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     const leader = await cluster.elected();
@@ -47,7 +47,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(clients.map((client) => `${client}.1`));
   });
 
-  it('goes on with another leader, and brings the one that was away up to date', async () => {
+  it('continues under a new leader when the leader is cut off, and later brings the old leader up to date', async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     await cluster.commit(command('a', 1));
@@ -59,7 +59,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(['a.1', 'a.2', 'a.3']);
   });
 
-  it('never acknowledges what a leader took that nobody hears, and never executes it once another took its place', async () => {
+  it('neither acknowledges nor executes the commands that an isolated leader accepted, once another leader has replaced it', async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     await cluster.commit(command('a', 1));
@@ -77,7 +77,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere(['a.1', 'a.2', 'a.3']);
   });
 
-  it('is the same again after all servers went down and executed their logs anew', async () => {
+  it('has the same state after all servers have crashed and replayed their logs', async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     const items = Array.from({ length: 20 }, (_, count) => `a.${count + 1}`);
@@ -97,7 +97,7 @@ describe('a replicated state machine', () => {
     await expectEverywhere([...items, 'a.21']);
   });
 
-  it('answers everybody once who waits when the servers shut down', async () => {
+  it('answers every waiting caller exactly once when the servers shut down', async () => {
     cluster = new StoreCluster({ diskMs });
     await cluster.start(3);
     await cluster.commit(command('a', 1));
@@ -122,7 +122,7 @@ describe('a replicated state machine', () => {
     }
   });
 
-  it('takes submissions again after servers restarted, and restores snapshots with all sessions in them', async () => {
+  it('restores its sessions from snapshots when the servers restart, and accepts commands again', async () => {
     const node = { snapshotEveryEntries: 10, keepEntries: 1, keepEntriesForSlow: 1 };
     cluster = new StoreCluster({ diskMs, node });
     await cluster.start(3);

@@ -22,7 +22,7 @@ function expectAllOf(acknowledged: readonly string[]): void {
 }
 
 describe('real nodes on an unreliable network', () => {
-  it('agree on many commands at once, though messages are lost, doubled and overtaken', async () => {
+  it('agree on many concurrent commands, although messages are lost, duplicated and reordered', async () => {
     cluster = await ledgers(5, { diskMs, seed: 3 });
     cluster.hub.weather = ROUGH;
     const acknowledged: string[] = [];
@@ -48,7 +48,7 @@ describe('real nodes on an unreliable network', () => {
   // This test looks for acknowledgements that are sent before the data is durable, for double votes, and for entries of
   // earlier terms that are committed by counting replicas.
   it.each([19, 27, 30])(
-    'agree in the end though leaders vanish and old messages come back from long ago (figure 8), %i',
+    'eventually agree, although leaders are cut off and messages arrive very late (figure 8), seed %i',
     async (seed) => {
       cluster = await ledgers(5, { diskMs, seed, node: { ...hasty, maxAppendBytes: 1 } });
       cluster.hub.weather = ROUGH;

@@ -12,14 +12,14 @@ describe('a candidate', () => {
     commit: 0,
     round: 0,
   } as const;
-  it.each([1, 2])('gives way to who leads its own term or a newer one: %i', (term) => {
+  it.each([1, 2])('becomes a follower when it hears from a leader of its own term or a newer term (term %i)', (term) => {
     const cluster = withN1As('candidate');
     hearRaw(cluster, 'n1', 'n2', { ...APPEND, term });
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term, leader: 'n2' });
   });
 
   it.each(['heartbeat-request', 'append-request'] as const)(
-    'that missed an election of its own term is brought back by one %s',
+    'that missed the election of another node in its term becomes a follower after a single %s',
     (type) => {
       const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
       cluster.step('n3', { type: 'campaign' });
@@ -43,7 +43,7 @@ describe('a candidate', () => {
     },
   );
 
-  it('concedes, and gets the log that was written meanwhile', () => {
+  it('that lost while it was cut off becomes a follower, and receives the entries that it missed', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     cluster.step('n1', { type: 'campaign' });
     flush(cluster, 'n1');
@@ -60,7 +60,7 @@ describe('a candidate', () => {
     expect(cluster.node('n1').applied).toEqual(cluster.node('n3').applied);
   });
 
-  it('that is cut off from its rival does not lead beside it, nor afterwards with an older log', () => {
+  it('that is cut off from its rival does not become a second leader, and cannot win later with its outdated log', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     cluster.step('n1', { type: 'campaign' });
     cluster.step('n3', { type: 'campaign' });
@@ -83,7 +83,7 @@ describe('a candidate', () => {
     expect(termsOf(cluster, 'n3')).toEqual(termsOf(cluster, 'n2'));
   });
 
-  it('that lost does not become leader when the write of its own vote ends late', () => {
+  it('that lost does not become leader when the write of its own vote completes late', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.step('n1', { type: 'campaign' });
     hearRaw(cluster, 'n1', 'n2', { type: 'heartbeat-request', term: 1, commit: 0, round: 0 });
@@ -92,7 +92,7 @@ describe('a candidate', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', leader: 'n2', votedFor: 'n1' });
   });
 
-  it('takes no late pre-vote for a vote', () => {
+  it('does not count a late pre-vote as a vote', () => {
     const cluster = withN1As('pre-candidate', { size: 5 });
     for (const peer of ['n2', 'n3'])
       hearRaw(cluster, 'n1', peer, { type: 'pre-vote-response', term: 1, granted: true });
@@ -105,13 +105,13 @@ describe('a candidate', () => {
 });
 
 describe('a leader', () => {
-  it('is not disturbed by an order to campaign', () => {
+  it('ignores a request to campaign', () => {
     const cluster = ledByN1();
     expect(cluster.step('n1', { type: 'campaign' })).toEqual([]);
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  it('of a term that is over counts no write that ends afterwards', () => {
+  it('that has been deposed does not count a write from its old term that completes afterwards', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     cluster.drop();
@@ -138,7 +138,7 @@ describe('a leader', () => {
     { type: 'append-request', term: 3, previous: { index: 9, term: 2 }, entries: [], commit: 0, round: 0 },
     { type: 'heartbeat-request', term: 3, commit: 0, round: 0 },
   ];
-  it.each(ROLES)('or who else is a %s, steps down at a newer term, keeps its log, and votes anew', (role) => {
+  it.each(ROLES)('or any other node becomes a follower on seeing a newer term, keeps its log, and may vote again (role: %s)', (role) => {
     for (const message of NEWER) {
       const cluster = withN1As(role);
       const { last } = cluster.node('n1').view;

@@ -15,13 +15,13 @@ import {
 import { beat, hearRaw, ledByN1, QUICK, tickUntil } from '../testing/internal/stage.ts';
 
 describe('a leader', () => {
-  it('stays as long as a majority answers', () => {
+  it('remains the leader as long as a majority answers', () => {
     const cluster = ledByN1({ size: 5 });
     for (let ticks = 0; ticks < 50; ticks++) beat(cluster, 'n1', 'n1', 'n4', 'n5');
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  it('that a majority has not answered for an election timeout steps down, in its own term', () => {
+  it('steps down without changing its term if no majority has answered for an election timeout', () => {
     const cluster = ledByN1({ size: 5 });
     for (let ticks = 0; ticks < 9; ticks++) beat(cluster, 'n1', 'n1', 'n5');
     expect(cluster.node('n1').view.role).toBe('leader');
@@ -58,7 +58,7 @@ describe('a leader', () => {
 });
 
 describe('a node that hears from a leader', () => {
-  it('votes for nobody else, and does not even learn the term; a timeout later it does', () => {
+  it('neither votes for another candidate nor adopts its term until an election timeout has passed', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
     cluster.step('n3', { type: 'campaign' });
@@ -74,7 +74,7 @@ describe('a node that hears from a leader', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term: 3 });
   });
 
-  it('lets leadership change hands once the leader is silent, and the old one follows', () => {
+  it('helps to elect a new leader once the leader falls silent, and the old leader then follows the new one', () => {
     const cluster = ledByN1();
     for (const heir of ['n3', 'n2', 'n1']) {
       for (const { id } of cluster.nodes.filter(({ view }) => view.role !== 'leader')) cluster.tick(id, 10);
@@ -91,7 +91,7 @@ describe('a node that hears from a leader', () => {
 });
 
 describe('a candidate whose term has run ahead of the rest of the cluster', () => {
-  it('frees itself: its answer to the leader’s heartbeat brings the term, and an election follows', () => {
+  it('rejoins the cluster, because its heartbeat response gives the leader the newer term and causes an election', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
     for (let times = 0; times < 4; times++) cluster.step('n3', { type: 'campaign' });
@@ -112,7 +112,7 @@ describe('a candidate whose term has run ahead of the rest of the cluster', () =
 });
 
 describe('a voter that does not know yet that it is a voter', () => {
-  it('is counted where it answers, and does not stand itself', () => {
+  it('does not campaign, but its votes and heartbeat responses count', () => {
     // n1 added n2, which has heard nothing so far.
     const cluster = new ScriptedCluster({ size: 1, spares: 1, limits: QUICK });
     cluster.elect('n1');

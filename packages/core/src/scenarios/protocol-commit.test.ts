@@ -45,7 +45,7 @@ describe('an entry', () => {
     [4, true, 2, true],
   ];
   it.each(ACKNOWLEDGEMENTS)(
-    'in a cluster of %i, durable on the leader (%s) and on %i others, is committed: %s',
+    'is committed only if a majority has stored it (nodes: %i, stored by the leader: %s, followers that stored it: %i, committed: %s)',
     (size, own, peers, committed) => {
       const cluster = ledByN1({ size });
       cluster.propose('n1', 'x');
@@ -61,7 +61,7 @@ describe('an entry', () => {
     },
   );
 
-  it('is committed once a majority has it, and the others hear of that with what comes next', () => {
+  it('is committed once a majority has it, and the followers learn of the commit from the next message', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -77,7 +77,7 @@ describe('an entry', () => {
     for (const node of cluster.nodes) expect(textsOf(node)).toEqual(['x', 'y']);
   });
 
-  it('commits everything before it, of whatever term', () => {
+  it('that commits also commits all earlier entries, whatever their terms', () => {
     for (const terms of [[], [2], [1, 2], [1]]) {
       const cluster = new ScriptedCluster({ size: 3, disks: { n1: diskOf(terms, 2) } });
       cluster.elect('n1');
@@ -89,7 +89,7 @@ describe('an entry', () => {
     }
   });
 
-  it('of an earlier term does not commit by being on every node, only along with one of this term', () => {
+  it('of an earlier term commits only together with an entry of the current term, even if every node has it', () => {
     const old = [1, 1, 2];
     const disks = { n1: diskOf(old, 2), n2: diskOf(old, 2), n3: diskOf(old, 2) };
     const cluster = new ScriptedCluster({ size: 3, disks });
@@ -106,7 +106,7 @@ describe('an entry', () => {
     expect(cluster.node('n1').view.commit).toBe(4);
   });
 
-  it('of an earlier term commits with the first one of the new leader, though nobody proposes anything', () => {
+  it("of an earlier term commits together with the new leader's first entry, even if nothing is proposed", () => {
     const cluster = ledByN1({ size: 5 });
     cluster.propose('n1', 'a', 'b');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -118,7 +118,7 @@ describe('an entry', () => {
     expect(textsOf(cluster.node('n2'))).toEqual(['a', 'b']);
   });
 
-  it('in a cluster of one is committed when it is durable, not before', () => {
+  it('in a single-node cluster is committed only once it is durable', () => {
     const cluster = ledByN1({ size: 1 });
     cluster.propose('n1', 'a');
     expect(cluster.node('n1').view.commit).toBe(1);
@@ -126,7 +126,7 @@ describe('an entry', () => {
     expect(cluster.node('n1').view.commit).toBe(2);
   });
 
-  it('is applied once, in order, on a leader that takes the acknowledgements in any order', () => {
+  it('is applied once and in log order, whatever the order in which the leader receives the acknowledgements', () => {
     const cluster = ledByN1({ size: 5, limits: { maxAppendBytes: 1 } });
     for (const text of ['a', 'b', 'c', 'd']) cluster.propose('n1', text);
     cluster.drop();
@@ -145,7 +145,7 @@ describe('an entry', () => {
     expect(cluster.node('n1').applied.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5]);
   });
 
-  it('is not made committed by a vote, nor by an answer to a read', () => {
+  it('is not marked as committed on a follower by a vote request or by the answer to a read', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -169,14 +169,14 @@ describe('an entry', () => {
 });
 
 describe('several proposals', () => {
-  it('of one step share a write and a message per peer', () => {
+  it('that are made in one step share one disk write, and one message per peer', () => {
     const cluster = ledByN1();
     const effects = cluster.propose('n1', 'a', 'b', 'c');
     expect(only(effects, 'persist').map(({ entries }) => entries.length)).toEqual([3]);
     expect(sentIn(effects, 'append-request').map(({ message }) => message.entries.length)).toEqual([3, 3]);
   });
 
-  it('that pile up while a peer is asked where it stands go to it together', () => {
+  it('that accumulate while a peer is being probed are sent to that peer in one append', () => {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'unreachable', peer: cluster.node('n2').id });
     cluster.propose('n1', 'a');

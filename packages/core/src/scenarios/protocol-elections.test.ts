@@ -5,7 +5,7 @@ import { deliver, diskOf, fits, flush, forgetLeader, only, termsOf } from '../te
 import { hearRaw, QUICK, ROLES, sentIn, tickUntil, withN1As, type Raw } from '../testing/internal/stage.ts';
 
 describe('a node', () => {
-  it('starts as a follower of the term it stored, also one that led', () => {
+  it('starts as a follower in its stored term, even if it was the leader before', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     expect(cluster.nodes.map(({ view }) => view.role)).toEqual(['follower', 'follower', 'follower']);
     cluster.elect('n1');
@@ -19,7 +19,7 @@ describe('a node', () => {
     });
   });
 
-  it.each(ROLES)('takes on a newer term and follows its leader, as a %s', (role) => {
+  it.each(ROLES)("adopts a newer term and follows that term's leader (role: %s)", (role) => {
     const cluster = withN1As(role);
     const { term } = cluster.node('n1').view;
     const effects = hearRaw(cluster, 'n1', 'n2', {
@@ -33,7 +33,7 @@ describe('a node', () => {
     expect(only(effects, 'persist')).toMatchObject([{ hardState: expected, entries: [] }]);
   });
 
-  it.each(ROLES)('is moved by no message of an earlier term, as a %s', (role) => {
+  it.each(ROLES)('is not affected by any message of an earlier term (role: %s)', (role) => {
     const cluster = withN1As(role, { disks: { n1: diskOf([1, 2], 5) } });
     const before = cluster.node('n1').view;
     const request = { incarnation: 1, id: 1 };
@@ -72,7 +72,7 @@ describe('a node', () => {
     }
   });
 
-  it('tells a candidate and a leader of an earlier term about its own', () => {
+  it('sends its own term in reply to a candidate or a leader of an earlier term', () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([], 5) } });
     const asked = hearRaw(cluster, 'n1', 'n2', {
       type: 'vote-request',
@@ -87,7 +87,7 @@ describe('a node', () => {
 });
 
 describe('an election', () => {
-  it('begins once a timeout passes: pre-votes in no newer term, then votes in the next one, one for itself', () => {
+  it('begins after a timeout with pre-votes, and only then does the node raise its term, vote for itself and request votes', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     tickUntil(cluster, 'n1', ({ view }) => view.role !== 'follower');
     expect(cluster.node('n1').view).toMatchObject({ role: 'pre-candidate', term: 0, votedFor: null });
@@ -123,7 +123,7 @@ describe('an election', () => {
     [4, 0, 2, 'follower'],
   ];
   it.each(RESULTS)(
-    'of %i nodes with %i grants and %i refusals makes a %s',
+    'among %i nodes, with %i votes granted and %i refused, leaves the node in the role %s',
     (size, granted, refused, role) => {
       const cluster = withN1As('candidate', { size });
       for (let peer = 2; peer < 2 + granted + refused; peer++) {
@@ -135,7 +135,7 @@ describe('an election', () => {
     },
   );
 
-  it('that nobody answers is followed by another, and the term does not run away', () => {
+  it('that gets no answers is retried, and the retries do not keep raising the term', () => {
     const cluster = withN1As('candidate');
     for (let attempt = 0; attempt < 5; attempt++) {
       tickUntil(cluster, 'n1', () => cluster.network.some(fits({ type: 'pre-vote-request' })));
@@ -147,7 +147,7 @@ describe('an election', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', term: 2 });
   });
 
-  it('makes each node leader in turn, by its timeout or by order', () => {
+  it('can be won by each node in turn, after a timeout or on request', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     let term = 0;
     for (const how of ['by timeout', 'by order', 'by timeout'] as const) {
@@ -164,7 +164,7 @@ describe('an election', () => {
     }
   });
 
-  it('is won alone by a cluster of one, without a message', () => {
+  it('in a single-node cluster is won without any message', () => {
     for (const how of ['campaign', 'timeout']) {
       const cluster = new ScriptedCluster({ size: 1, limits: QUICK });
       if (how === 'campaign') cluster.step('n1', { type: 'campaign' });
@@ -175,7 +175,7 @@ describe('an election', () => {
     }
   });
 
-  it('won by the shorter log of a newer term overwrites a longer one', () => {
+  it("lets the winner overwrite an uncommitted entry whose term is higher than any in the winner's earlier log", () => {
     // n3 was elected by n4 and n5 in term 2 and wrote an entry that reached no other node; n1 and n2 know of term 1 only.
     const voted = { votedFor: 'n3' };
     const disks = {
@@ -196,8 +196,8 @@ describe('an election', () => {
   });
 });
 
-describe('who is no voter', () => {
-  it('never stands for election, however long it hears nothing, nor by order', () => {
+describe('a node that is not a voter', () => {
+  it('never campaigns, either after a long silence or on request', () => {
     const cluster = new ScriptedCluster({ size: 2, learners: 1, spares: 1, limits: QUICK });
     for (const name of ['n3', 'n4']) {
       cluster.tick(name, 100);
@@ -208,7 +208,7 @@ describe('who is no voter', () => {
     expect(cluster.network).toEqual([]);
   });
 
-  it('answers a candidate, which may know better that it is one', () => {
+  it('still grants its vote, because the candidate may know of a promotion that the node has not seen yet', () => {
     const cluster = new ScriptedCluster({ size: 1, learners: 1, limits: QUICK });
     const effects = hearRaw(cluster, 'n2', 'n1', {
       type: 'vote-request',

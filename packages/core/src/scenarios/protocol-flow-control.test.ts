@@ -34,15 +34,15 @@ function proposeOneByOne(cluster: ScriptedCluster, count: number): void {
   for (let number = 0; number < count; number++) cluster.propose('n1', `${number % 10}`);
 }
 
-describe('a follower that agrees with the leader', () => {
-  it('is sent appends ahead of its answers, up to the limit of messages, and then nothing', () => {
+describe("a follower whose log matches the leader's", () => {
+  it('is sent further appends before it has answered, but only up to the limit on appends in flight', () => {
     const cluster = ledByN1({ limits: { maxInflightAppends: 3, maxAppendBytes: 1 } });
     proposeOneByOne(cluster, 10);
     expect(onTheWay(cluster)).toEqual([[2], [3], [4]]);
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'replicate', match: 1, next: 5 });
   });
 
-  it('is sent one more for each that it accepts; old acceptances free nothing', () => {
+  it('is sent one more append for each append that it acknowledges, but none for a stale acknowledgement', () => {
     const cluster = ledByN1({ limits: { maxInflightAppends: 3, maxAppendBytes: 1 } });
     proposeOneByOne(cluster, 10);
     cluster.drop();
@@ -54,7 +54,7 @@ describe('a follower that agrees with the leader', () => {
     expect(onTheWay(cluster)).toEqual([[5], [6], [7]]);
   });
 
-  it('is sent up to the limit of bytes, one append beyond at most, and all of them are given back', () => {
+  it('is sent at most one append beyond the limit on bytes in flight, and its acknowledgements free all those bytes again', () => {
     const cluster = ledByN1({ limits: { maxInflightBytes: 10, maxAppendBytes: 4 } });
     for (let round = 0; round < 20; round++) {
       const { last } = cluster.node('n1').view;
@@ -69,7 +69,7 @@ describe('a follower that agrees with the leader', () => {
     }
   });
 
-  it('whose window is full is asked one question per heartbeat that it answers, and gets nothing besides', () => {
+  it('gets only one empty append per heartbeat response while its window is full', () => {
     const cluster = ledByN1({ limits: { maxInflightAppends: 2, maxAppendBytes: 1 } });
     proposeOneByOne(cluster, 6);
     cluster.tick('n1', 5);
@@ -93,7 +93,7 @@ describe('a follower that agrees with the leader', () => {
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'replicate', match: 2 });
   });
 
-  it('gets no append with more bytes than the limit, but for a single entry that is longer', () => {
+  it('gets no append that exceeds maxAppendBytes, unless the append holds a single larger entry', () => {
     const cluster = ledByN1({ limits: { maxAppendBytes: 6 } });
     cluster.propose('n1', 'aa', 'bb', 'cc', 'dd', 'a very long one', 'ee', '', 'ff');
     expect(onTheWay(cluster)).toEqual([[2, 3, 4], [5], [6], [7, 8, 9]]);
@@ -102,7 +102,7 @@ describe('a follower that agrees with the leader', () => {
     expect(textsOf(cluster.node('n2'))).toEqual(textsOf(cluster.node('n1')));
   });
 
-  it('moves what is sent next as soon as it is sent, not when it is accepted', () => {
+  it('has its next index advanced as soon as an append is sent, without waiting for the acknowledgement', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ match: 1, next: 4 });
@@ -110,7 +110,7 @@ describe('a follower that agrees with the leader', () => {
     expect(onTheWay(cluster)).toEqual([[2, 3], [4]]);
   });
 
-  it('that cannot be reached is asked again where it stands, from what it is known to hold', () => {
+  it('is probed again from its match index after it was reported as unreachable', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     cluster.drop();
@@ -134,14 +134,14 @@ describe('a follower that is being probed', () => {
     return cluster;
   }
 
-  it('gets one append, and no other before it answers', () => {
+  it('gets one append, and no further append until it answers', () => {
     const cluster = probing();
     proposeOneByOne(cluster, 3);
     expect(onTheWay(cluster)).toEqual([[2]]);
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'probe', next: 2 });
   });
 
-  it('gets the next one when it answers a heartbeat instead: the append was lost', () => {
+  it('gets another append if it answers a heartbeat instead, because the first append is presumed lost', () => {
     const cluster = probing();
     proposeOneByOne(cluster, 3);
     cluster.drop();
@@ -152,7 +152,7 @@ describe('a follower that is being probed', () => {
     }
   });
 
-  it('that accepts gets everything at once from then on', () => {
+  it('gets all remaining entries without further waiting once it accepts the probe', () => {
     const cluster = probing();
     proposeOneByOne(cluster, 3);
     cluster.drop();
@@ -195,8 +195,8 @@ describe('a follower that is being probed', () => {
   });
 });
 
-describe('a leader without its followers', () => {
-  it('takes only so much, and everything that it took commits when they return', () => {
+describe('a leader that is cut off from its followers', () => {
+  it('accepts proposals only up to maxUncommittedBytes, and commits all of them when the followers return', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: 50, electionTicks: 100 } });
     let taken = 0;
     for (let count = 0; count < 100; count++) {

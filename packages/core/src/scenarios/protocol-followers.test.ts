@@ -19,7 +19,7 @@ describe('a follower', () => {
     [9, 1, [1, 1]],
   ];
   it.each(CHECKS)(
-    'asked to go on after index %i of term %i agrees, or says where it may: %s',
+    'accepts an append that follows index %i of term %i if its log matches, and otherwise rejects it with a hint (hint: %s)',
     (index, term, hint) => {
       const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2], 3) } });
       const effects = hearRaw(cluster, 'n1', 'n2', append(3, at(index, term)));
@@ -65,7 +65,7 @@ describe('a follower', () => {
     [[2, 2], [], [1, 2, 2], []],
   ];
   it.each(APPENDS)(
-    'that gets entries after %j of terms %j holds %j then, and writes %j',
+    'that is sent entries after position %j with the terms %j ends up with the log %j, and writes the indexes %j',
     (previous, sent, after, written) => {
       const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2, 2], 4) } });
       const entries = sent.map((term, offset) => commandAt(previous[0] + 1 + offset, term));
@@ -104,7 +104,7 @@ describe('a follower', () => {
     [[3, 3], [3], 3, 0],
   ];
   it.each(COMMITS)(
-    'that gets entries after %j of terms %j and hears that %i is committed commits %i',
+    'that is sent entries after position %j with the terms %j and the commit index %i commits up to index %i',
     (previous, sent, said, commit) => {
       const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2], 3) } });
       const entries = sent.map((term, offset) => commandAt(previous[0] + 1 + offset, term));
@@ -116,7 +116,7 @@ describe('a follower', () => {
     },
   );
 
-  it('commits by heartbeats, never back', () => {
+  it('advances its commit index on heartbeats, and never lowers it', () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2], 3) } });
     for (const [said, commit] of [
       [1, 1],
@@ -137,7 +137,7 @@ describe('a follower', () => {
     }
   });
 
-  it('answers an append only when what it vouches for is durable, a rejection at once', () => {
+  it('acknowledges an append only once the entries are durable, but sends a rejection at once', () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2], 3) } });
     const effects = hearRaw(cluster, 'n1', 'n2', append(3, at(2, 2), [commandAt(3, 3)]));
     const [write] = only(effects, 'persist');

@@ -15,7 +15,7 @@ import {
 import { beat, hearRaw, ledByN1, sentIn } from '../testing/internal/stage.ts';
 
 describe('a proposal', () => {
-  it('becomes an entry of the leader’s term, is stored, and is sent to everybody at once with what precedes it', () => {
+  it("becomes an entry of the leader's term, which is written to disk and sent to all followers at once with the previous position", () => {
     const cluster = ledByN1();
     const effects = cluster.propose('n1', 'x');
     const entry = { ...at(2, 1), kind: 'command', data: new TextEncoder().encode('x') };
@@ -35,7 +35,7 @@ describe('a proposal', () => {
     [3, 2, false],
     [5, 2, true],
     [5, 3, false],
-  ])('in a cluster of %i with %i nodes gone is applied: %s', (size, gone, applied) => {
+  ])('is applied only if a majority is up (nodes: %i, down: %i, applied: %s)', (size, gone, applied) => {
     const cluster = ledByN1({ size });
     for (let name = 0; name < gone; name++) cluster.crash(`n${size - name}`);
     cluster.propose('n1', 'x');
@@ -45,7 +45,7 @@ describe('a proposal', () => {
       expect(textsOf(node)).toEqual(applied ? ['x'] : []);
   });
 
-  it('to a follower is passed on, and its answer comes when it is applied there', () => {
+  it("to a follower is forwarded to the leader, which reports the entry's position, and the follower later applies it", () => {
     for (const gone of [[], ['n3']]) {
       const cluster = ledByN1();
       for (const name of gone) cluster.crash(name);
@@ -61,7 +61,7 @@ describe('a proposal', () => {
     }
   });
 
-  it('is applied everywhere in the order in which two leaders took it', () => {
+  it('is applied on every node in the order in which it was accepted, across a change of leader', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -77,7 +77,7 @@ describe('a proposal', () => {
     }
   });
 
-  it('reaches learners, which do not help it to commit', () => {
+  it('is replicated to learners, but they do not count towards its commit', () => {
     const cluster = ledByN1({ size: 2, learners: 2 });
     cluster.crash('n2');
     cluster.propose('n1', 'x');
@@ -95,7 +95,7 @@ describe('a proposal', () => {
 });
 
 describe('messages of a former leader', () => {
-  it('add nothing to what later leaders wrote', () => {
+  it('add no entries to the log of a later leader', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n2', 'n3');
     cluster.elect('n2');
@@ -117,8 +117,8 @@ describe('messages of a former leader', () => {
   });
 });
 
-describe('appends that overtake one another', () => {
-  it('are put in order again, without a gap and without a loss', () => {
+describe('appends that arrive out of order', () => {
+  it('still produce the right log, with no entry missing', () => {
     for (const order of [
       [2, 1, 0],
       [1, 2, 0],

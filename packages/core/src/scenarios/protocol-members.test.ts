@@ -19,7 +19,7 @@ function settle(cluster: ScriptedCluster, leader = 'n1'): void {
   beat(cluster, leader);
 }
 
-describe('who may stand for election', () => {
+describe('whether a node may campaign', () => {
   const INCOMPLETE = { ...configuration(names('n2', 'n3')), outgoing: names('n1', 'n2', 'n3') };
   it.each([
     ['a voter', configuration(names('n1', 'n2')), true],
@@ -28,7 +28,7 @@ describe('who may stand for election', () => {
     ['a learner', configuration(names('n2'), names('n1')), false],
     ['nobody of the members', configuration(names('n2', 'n3')), false],
     ['a node that knows no members', configuration([]), false],
-  ])('%s', (_, known, may) => {
+  ])('is decided correctly for %s', (_, known, may) => {
     // The configuration is already committed, and compacted into a snapshot.
     const snapshot = { ...at(3, 1), id: 's3', configuration: known };
     const config = { ...DEFAULT_LIMITS, id: nodeId('n1'), bootstrap: configuration([]), seed: 1 };
@@ -39,7 +39,7 @@ describe('who may stand for election', () => {
     expect(raft.view().votedFor).toBe(may ? 'n1' : null);
   });
 
-  it('is told by the log’s newest configuration, applied or not', () => {
+  it('depends on the newest configuration in its log, whether or not that configuration has been applied', () => {
     // n3's removal is in its log. Until n3 knows that the removal has committed, it may be needed to elect a leader.
     const cluster = ledByN1();
     change(cluster, 'n1', '-n3');
@@ -57,7 +57,7 @@ describe('who may stand for election', () => {
 });
 
 describe('a removed node', () => {
-  it('that hears of its removal keeps still; one that does not is not listened to', () => {
+  it('that has not learned of its removal cannot disturb the cluster by campaigning', () => {
     const cluster = ledByN1({ size: 4 });
     cluster.crash('n4');
     change(cluster, 'n1', '-n4');
@@ -89,8 +89,8 @@ describe('a removed node', () => {
   });
 });
 
-describe('what a leader knows of its peers', () => {
-  it('begins for a newcomer where nothing is known, with a question', () => {
+describe("a leader's record of its peers", () => {
+  it('starts a new member in the probe state, with a match index of 0', () => {
     const cluster = ledByN1({ spares: 1 });
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -105,7 +105,7 @@ describe('what a leader knows of its peers', () => {
     });
   });
 
-  it('names all members but itself, in every phase', () => {
+  it('lists all members except the leader itself, in every phase of a membership change', () => {
     const cluster = ledByN1({ size: 2, spares: 1 });
     const peers = (): string[] => cluster.node('n1').view.peers.map(({ id }) => id);
     expect(peers()).toEqual(['n2']);

@@ -29,7 +29,7 @@ function settle(cluster: ScriptedCluster, leader = 'n1'): void {
 }
 
 describe('a membership change', () => {
-  it('is an entry of the log, and in effect from the moment it is in there, on each node for itself', () => {
+  it("is a log entry, and takes effect on each node as soon as it is in that node's log", () => {
     const cluster = ledByN1();
     const effects = change(cluster, 'n1', '-n3');
     const [entry] = only(effects, 'persist').flatMap(({ entries }) => entries);
@@ -47,7 +47,7 @@ describe('a membership change', () => {
     expect(cluster.node('n2').view.commit).toBe(1);
   });
 
-  it('adds a voter once it has caught up', () => {
+  it('adds a new node as a voter only once the node has caught up', () => {
     const cluster = ledByN1({ spares: 1 });
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -59,7 +59,7 @@ describe('a membership change', () => {
     expect(textsOf(cluster.node('n4'))).toEqual(['a', 'b']);
   });
 
-  it('adds a learner, which stays one', () => {
+  it('adds a learner, which is not promoted automatically', () => {
     const cluster = ledByN1({ spares: 1 });
     change(cluster, 'n1', '~n4');
     settle(cluster);
@@ -72,7 +72,7 @@ describe('a membership change', () => {
     expect(cluster.node('n4').view).toMatchObject({ role: 'follower', votedFor: null });
   });
 
-  it('makes a learner a voter that can be elected', () => {
+  it('promotes a learner to a voter, which can then be elected', () => {
     const cluster = ledByN1({ size: 1, learners: 1 });
     change(cluster, 'n1', '+n2');
     settle(cluster);
@@ -85,7 +85,7 @@ describe('a membership change', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', leader: 'n2' });
   });
 
-  it('removes a voter, and it takes one less to decide', () => {
+  it('removes a voter, after which a smaller majority can commit', () => {
     const cluster = ledByN1({ size: 2 });
     change(cluster, 'n1', '-n2');
     settle(cluster);
@@ -96,7 +96,7 @@ describe('a membership change', () => {
     expect(textsOf(cluster.node('n1'))).toEqual(['x']);
   });
 
-  it('removes a learner, which gets nothing any more', () => {
+  it('removes a learner, which then receives no more messages', () => {
     const cluster = ledByN1({ size: 2, learners: 1 });
     change(cluster, 'n1', '-n3');
     settle(cluster);
@@ -110,7 +110,7 @@ describe('a membership change', () => {
     expect(cluster.node('n1').view.peers.map(({ id }) => id)).toEqual(['n2']);
   });
 
-  it('gives the newcomer time: that it has not answered yet makes no leader step down', () => {
+  it('does not make the leader step down while the new node has not answered yet', () => {
     const cluster = ledByN1({ size: 1, spares: 1 });
     cluster.tick('n1', 9);
     change(cluster, 'n1', '+n2');
@@ -129,7 +129,7 @@ describe('a membership change', () => {
     expect(cluster.node('n1').view.role, 'now it is a voter, and silent').toBe('follower');
   });
 
-  it('goes on by itself when a newcomer was slow at first', () => {
+  it('completes without further requests if the new node is slow to start', () => {
     const cluster = ledByN1({ spares: 1 });
     change(cluster, 'n1', '+n4');
     // The new node starts a little after the change was requested.
@@ -139,7 +139,7 @@ describe('a membership change', () => {
     expect(members(cluster)).toEqual([['n1', 'n2', 'n3', 'n4'], [], []]);
   });
 
-  it('lets go what waited for a voter that is removed', () => {
+  it('lets entries commit that were waiting for the acknowledgement of the removed voter', () => {
     const cluster = ledByN1({ size: 2 });
     change(cluster, 'n1', '-n2');
     const joint = hold(cluster, { to: 'n2', type: 'append-request' });
@@ -158,7 +158,7 @@ describe('a membership change', () => {
     expect(members(cluster)).toEqual([['n1'], [], []]);
   });
 
-  it('swaps all members in one step, and the old ones can stop afterwards', () => {
+  it('replaces all members at once, after which the old members can stop', () => {
     const cluster = ledByN1({ size: 3, spares: 3 });
     cluster.propose('n1', 'x');
     cluster.stabilize();
@@ -190,7 +190,7 @@ describe('a new leader', () => {
     return cluster;
   }
 
-  it('with a change in its log that may not have committed takes no other before that one is over', () => {
+  it('that inherits a possibly uncommitted membership change refuses other changes until that change has completed', () => {
     const cluster = inherited();
     expect(cluster.node('n2').view).toMatchObject({ role: 'leader', configurationIndex: 2, commit: 1 });
     expect(only(change(cluster, 'n2', '-n1'), 'membership-refused')).toMatchObject([
@@ -201,7 +201,7 @@ describe('a new leader', () => {
     expect(only(change(cluster, 'n2', '-n1'), 'membership-accepted')).toHaveLength(1);
   });
 
-  it('ends a change that its predecessor began, without being asked', () => {
+  it('completes a membership change that its predecessor began, without being asked', () => {
     const cluster = inherited();
     settle(cluster, 'n2');
     cluster.restart('n1');
@@ -210,7 +210,7 @@ describe('a new leader', () => {
       expect(members(cluster, name)).toEqual([['n1', 'n2', 'n3', 'n4'], [], []]);
   });
 
-  it('that never heard of the change undoes it, and whoever had it in its log goes back', () => {
+  it('that never received a membership change overwrites it, and the nodes that had the change revert to the old configuration', () => {
     const cluster = ledByN1({ size: 5 });
     change(cluster, 'n1', '-n4', '-n5');
     deliver(cluster, { to: 'n2', type: 'append-request' });

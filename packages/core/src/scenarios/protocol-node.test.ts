@@ -92,7 +92,7 @@ class Alone {
 const text = (value: number): Uint8Array => new TextEncoder().encode(String(value));
 
 describe('a large backlog that is committed at once', () => {
-  it('is applied in order and in batches, before a restart and after it, and others get their turn in between', async () => {
+  it('is applied in order and in batches that let other work run in between, both before and after a restart', async () => {
     const alone = new Alone();
     let node = await alone.elected();
     const total = 3_000;
@@ -118,7 +118,7 @@ describe('a large backlog that is committed at once', () => {
 });
 
 describe('a proposal', () => {
-  it('before there is a leader is refused at once, and does not wait for one', async () => {
+  it('is refused at once if there is no leader yet', async () => {
     const alone = new Alone();
     const node = await alone.start({ voters: [nodeId('n1'), nodeId('n2')] });
     expect(await alone.propose(node, text(1))).toBe('not_leader');
@@ -126,7 +126,7 @@ describe('a proposal', () => {
     await node.stop();
   });
 
-  it('that is too long is refused, and the node goes on', async () => {
+  it('that is too long is refused, and the node keeps working', async () => {
     const alone = new Alone();
     const node = await alone.start({ maxCommandBytes: 10 });
     await alone.until(() => node.status().role === 'leader');
@@ -137,7 +137,7 @@ describe('a proposal', () => {
     await node.stop();
   });
 
-  it('that is no bytes is refused, and the node goes on', async () => {
+  it('that is not a byte array is refused, and the node keeps working', async () => {
     const alone = new Alone();
     const node = await alone.elected();
     expect(await alone.propose(node, 'text' as unknown as Uint8Array)).toBe('invalid_argument');
@@ -161,7 +161,7 @@ describe('a membership change', () => {
     ['a known voter', [{ type: 'add-voter', id: 'n1' }]],
     ['a name that is none', [{ type: 'add-voter', id: '' }]],
   ];
-  it('that makes no sense is an error of the caller’s, and the node goes on', async () => {
+  it('that makes no sense fails with invalid_argument, and the node keeps working', async () => {
     const alone = new Alone();
     const node = await alone.elected();
     const { last } = node.status();

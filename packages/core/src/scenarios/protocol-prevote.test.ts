@@ -31,7 +31,7 @@ function preCampaign(cluster: ScriptedCluster, name: string): void {
 }
 
 describe('a pre-vote', () => {
-  it.each(ROLES)('binds nobody: a %s is afterwards what it was before', (role) => {
+  it.each(ROLES)('changes nothing on the node that answers it (role: %s)', (role) => {
     const cluster = withN1As(role, { disks: { n1: diskOf([1], 5, { votedFor: 'n3' }) } });
     const before = cluster.node('n1').view;
     for (const from of ['n2', 'n3']) {
@@ -54,7 +54,7 @@ describe('a pre-vote', () => {
     }
   });
 
-  it('is refused while a leader is heard, and granted an election timeout later', () => {
+  it('is refused by a node that has recently heard from a leader, and is granted an election timeout later', () => {
     const cluster = ledByN1();
     const ask = { type: 'pre-vote-request', term: 2, last: at(9, 1) } as const;
     const granted = (): unknown =>
@@ -80,7 +80,7 @@ describe('a pre-vote', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term: 0 });
   });
 
-  it('of two that ask at once is granted to both, the votes are split, and the next attempt decides', () => {
+  it('is granted to both of two nodes that ask at once, so the real vote is split and the next attempt elects a leader', () => {
     const cluster = ledByN1();
     cluster.crash('n1');
     preCampaign(cluster, 'n2');
@@ -151,7 +151,7 @@ describe('when the requests of two pre-candidates cross', () => {
 });
 
 describe('a node that cannot win', () => {
-  it('disturbs nobody by asking, and follows again when it hears of the leader', () => {
+  it('disturbs no other node by requesting pre-votes, and becomes a follower again when it hears from the leader', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -169,7 +169,7 @@ describe('a node that cannot win', () => {
     ]);
   });
 
-  it('for its shorter log is refused even when the leader is gone, and its rival wins in the next term', () => {
+  it('because its log is shorter gets no pre-vote even when the leader is gone, and its rival wins the next term', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -186,7 +186,7 @@ describe('a node that cannot win', () => {
     expect(termsOf(cluster, 'n3')).toEqual([1, 1, 2]);
   });
 
-  it('is disturbing if it is ordered to campaign without asking: the leader of the lower term gives way', () => {
+  it('still deposes the leader if it is told to campaign without a pre-vote, because its term is then higher', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
     cluster.step('n3', { type: 'campaign' });
@@ -202,7 +202,7 @@ describe('a node that cannot win', () => {
 });
 
 describe('after a partition', () => {
-  it('who has the longer log and the lower term learns the term from a refusal, and wins', () => {
+  it('a node with a longer log but a lower term learns the higher term from a refused pre-vote, and wins', () => {
     // n2 campaigned in vain while it was cut off. n1 is gone, and n3 has an entry that n2 lacks.
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
@@ -223,7 +223,7 @@ describe('after a partition', () => {
     expect(termsOf(cluster, 'n2')).toEqual([1, 1, 5]);
   });
 
-  it('who asks for pre-votes in a higher term than the leader’s is freed, and the cluster goes on', () => {
+  it("a pre-candidate whose term is higher than the leader's rejoins after a new election, and the cluster keeps working", () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n3');
     cluster.step('n3', { type: 'campaign' });
@@ -246,7 +246,7 @@ describe('after a partition', () => {
     ]);
   });
 
-  it('the leader’s silence is told by each follower’s own clock: one that still waits refuses, later it grants', () => {
+  it('a follower refuses a pre-vote until an election timeout has passed on its own clock, and grants it afterwards', () => {
     const cluster = ledByN1();
     cluster.crash('n1');
     preCampaign(cluster, 'n2');

@@ -67,8 +67,8 @@ describe('the point up to which two logs agree', () => {
   });
 });
 
-describe('what a leader does with an answer', () => {
-  it('an acceptance moves the match on, a stale or repeated one does not move it back', () => {
+describe("a leader that tracks a follower's progress", () => {
+  it('raises the match index on an acknowledgement, and does not lower it on a stale or repeated acknowledgement', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b', 'c');
     cluster.drop();
@@ -83,7 +83,7 @@ describe('what a leader does with an answer', () => {
     expect(accepted(4)).toEqual([4, 5, 'replicate']);
   });
 
-  it('a rejection makes it look further back, a stale one does not', () => {
+  it('probes further back after a rejection, but ignores a stale rejection', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b', 'c');
     cluster.drop();
@@ -103,7 +103,7 @@ describe('what a leader does with an answer', () => {
     expect(peerOf(cluster, 'n1', 'n2')).toMatchObject({ state: 'probe', next: 3 });
   });
 
-  it('the answer to a heartbeat brings out what the follower lacks, and nothing if it lacks nothing', () => {
+  it('sends the missing entries after a heartbeat response, and sends nothing if the follower is up to date', () => {
     const cluster = ledByN1();
     const answered = (): unknown[] =>
       sentIn(
@@ -126,7 +126,7 @@ describe('what a leader does with an answer', () => {
     expect(answered()).toEqual([]);
   });
 
-  it('heartbeats say of the commit index only what the follower is known to hold', () => {
+  it("limits the commit index in a heartbeat to the follower's match index", () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'a', 'b');
     stabilizeAmong(cluster, 'n1', 'n2');
@@ -139,7 +139,7 @@ describe('what a leader does with an answer', () => {
     ]);
   });
 
-  it('heartbeats come from leaders alone, one to each peer in every period', () => {
+  it('sends one heartbeat to each peer per interval, whereas a follower sends none', () => {
     const cluster = ledByN1({ limits: { heartbeatTicks: 4, electionTicks: 20 } });
     const sent = (): number => cluster.network.filter(fits({ type: 'heartbeat-request' })).length;
     beat(cluster, 'n1');

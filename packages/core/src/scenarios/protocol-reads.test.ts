@@ -24,7 +24,7 @@ function ask(
 }
 
 describe('a read', () => {
-  it('asked of anybody, again and again, sees everything that was committed before it was asked', () => {
+  it('on any node sees every entry that was committed before the read was requested', () => {
     const cluster = ledByN1();
     let id = 0;
     for (let round = 0; round < 3; round++)
@@ -38,7 +38,7 @@ describe('a read', () => {
       }
   });
 
-  it('on the leader waits for a majority, and one answer of three is a majority with its own', () => {
+  it("on the leader waits for a majority, for which one follower's answer is enough in a cluster of three", () => {
     const cluster = ledByN1();
     ask(cluster, 'n1', 1);
     expect(cluster.node('n1').reads).toEqual([]);
@@ -51,12 +51,12 @@ describe('a read', () => {
     expect(cluster.node('n1').reads).toHaveLength(1);
   });
 
-  it('in a cluster of one is answered at once', () => {
+  it('in a single-node cluster is answered at once', () => {
     const cluster = ledByN1({ size: 1 });
     expect(only(ask(cluster, 'n1', 1), 'read-ready')).toEqual([{ type: 'read-ready', id: 1, index: 1 }]);
   });
 
-  it('beside a learner: the learner may read, and confirms nothing', () => {
+  it("can be served by a learner, but a learner's answer does not help to confirm it", () => {
     const cluster = ledByN1({ size: 2, learners: 1 });
     ask(cluster, 'n1', 1);
     deliver(cluster, { to: 'n3', type: 'heartbeat-request' });
@@ -71,13 +71,13 @@ describe('a read', () => {
     expect(cluster.node('n3').reads).toEqual([{ id: 1, index: 2 }]);
   });
 
-  it('with a learner as the only company needs nobody', () => {
+  it('on the only voter is answered at once, even if a learner is down', () => {
     const cluster = ledByN1({ size: 1, learners: 1 });
     cluster.crash('n2');
     expect(only(ask(cluster, 'n1', 1), 'read-ready')).toHaveLength(1);
   });
 
-  it('by a lease is answered without a message; beyond the lease it is not', () => {
+  it('is answered without any message while the lease lasts, but not after the lease has expired', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { ...QUICK, leaseMs: 8 } });
     forgetLeader(cluster, 'n1', 'n2', 'n3');
     cluster.elect('n1');
@@ -94,7 +94,7 @@ describe('a read', () => {
     expect(cluster.node('n2').reads).toEqual([{ id: 1, index: 1 }]);
   });
 
-  it('passed on to a leader that is none any more is not answered by it, nor passed on again', () => {
+  it('that is forwarded to a deposed leader is neither answered nor forwarded again', () => {
     const cluster = ledByN1();
     ask(cluster, 'n3', 1);
     const late = hold(cluster, { from: 'n3', type: 'read-request' });
@@ -108,7 +108,7 @@ describe('a read', () => {
     expect(cluster.node('n3').reads).toEqual([]);
   });
 
-  it('that waits for a leader who is replaced is refused, so that its client may ask the next one', () => {
+  it('on a follower is refused if the leader changes meanwhile, so that the client can ask the new leader', () => {
     const cluster = ledByN1();
     ask(cluster, 'n3', 4);
     cluster.drop();
@@ -121,7 +121,7 @@ describe('a read', () => {
     expect(ask(cluster, 'n1', 1)).toEqual([{ type: 'reads-refused', id: 1, leader: null }]);
   });
 
-  it('whose answer is lost is asked for again by itself, and given up after an election timeout', () => {
+  it('on a follower is retried automatically if its answer is lost, and is refused after an election timeout', () => {
     const cluster = ledByN1({ limits: { heartbeatTicks: 2, electionTicks: 20 } });
     const requests = (): number => cluster.network.filter(fits({ from: 'n2', type: 'read-request' })).length;
     ask(cluster, 'n2', 1);
@@ -141,7 +141,7 @@ describe('a read', () => {
   });
 });
 
-describe('reads while the members change', () => {
+describe('a read during a membership change', () => {
   /** n1 begins to remove n2. The read is requested while the joint configuration is in flight to n2. */
   function shrinking(): ScriptedCluster {
     const cluster = ledByN1({ size: 2 });
@@ -159,7 +159,7 @@ describe('reads while the members change', () => {
     return cluster;
   }
 
-  it('one that waited for a voter is answered when a majority of who remains has confirmed it', () => {
+  it('that was waiting for a removed voter is answered once a majority of the remaining voters has confirmed it', () => {
     const cluster = shrinking();
     cluster.crash('n2');
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', configuration: { voters: ['n1'] } });
@@ -171,14 +171,14 @@ describe('reads while the members change', () => {
     expect(cluster.node('n1').reads).toHaveLength(1);
   });
 
-  it('one that waited for a voter is answered at the latest along with the next read', () => {
+  it('that was waiting for a removed voter is answered no later than the next read', () => {
     const cluster = shrinking();
     cluster.crash('n2');
     ask(cluster, 'n1', 2);
     expect(cluster.node('n1').reads.map(({ id }) => id)).toEqual([1, 2]);
   });
 
-  it('one is not confirmed by who is no voter any more', () => {
+  it('is not confirmed by the outgoing voters alone', () => {
     const cluster = ledByN1({ size: 3 });
     cluster.crash('n3');
     change(cluster, 'n1', '-n2');

@@ -26,7 +26,7 @@ function give(cluster: ScriptedCluster, meta: SnapshotMeta): boolean {
 }
 
 describe('a received snapshot', () => {
-  it('takes the place of log, state, commit index and configuration; the answer comes when it is durable', () => {
+  it('replaces the log, state, commit index and configuration, and is acknowledged only once it is durable', () => {
     const cluster = new ScriptedCluster({ size: 1, spares: 2, limits: QUICK });
     expect(give(cluster, metaAt(11, 1))).toBe(true);
     expect(cluster.node('n1').view).toMatchObject({
@@ -65,7 +65,7 @@ describe('a received snapshot', () => {
     expect(termsOf(cluster, 'n1')).toEqual([]);
   });
 
-  it('that the log holds already is not wanted: it commits up to there, and what lies behind stays', () => {
+  it('is declined if the log already contains its position, and the node commits up to that position and keeps the later entries', () => {
     const cluster = new ScriptedCluster({
       size: 3,
       limits: QUICK,
@@ -79,7 +79,7 @@ describe('a received snapshot', () => {
     ]);
   });
 
-  it('that is older than what is committed is not wanted, and changes nothing', () => {
+  it('is declined and changes nothing if it ends at or before the commit index', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: QUICK });
     give(cluster, metaAt(11, 1));
     flush(cluster, 'n1');
@@ -92,7 +92,7 @@ describe('a received snapshot', () => {
     );
   });
 
-  it('goes to learners like to anybody else, and they stay learners', () => {
+  it('is installed by a learner too, which remains a learner', () => {
     const withLearner = configuration(names('n2', 'n3'), names('n1'));
     const cluster = new ScriptedCluster({ size: 0, spares: 3, limits: QUICK });
     expect(give(cluster, metaAt(11, 1, withLearner))).toBe(true);
@@ -104,7 +104,7 @@ describe('a received snapshot', () => {
     expect(cluster.network).toEqual([]);
   });
 
-  it('makes a learner of a voter, and a voter of a learner, by what it says of the members', () => {
+  it('demotes a voter or promotes a learner, according to its configuration', () => {
     const without = configuration(names('n2', 'n3'), names('n1'));
     for (const [first, then, stands] of [
       [MEMBERS, without, false],
@@ -122,7 +122,7 @@ describe('a received snapshot', () => {
     }
   });
 
-  it('of a joint configuration brings both halves: each must agree to an election', () => {
+  it('with a joint configuration makes the node need a majority of each half to win an election', () => {
     const joint = { ...configuration(names('n1', 'n4', 'n5')), outgoing: names('n1', 'n2', 'n3') };
     const cluster = new ScriptedCluster({ size: 0, spares: 5, limits: QUICK });
     give(cluster, metaAt(5, 1, joint));

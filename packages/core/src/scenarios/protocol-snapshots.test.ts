@@ -44,7 +44,7 @@ function deliverWhile(cluster: ScriptedCluster): void {
 
 const MEMBERS = configuration(names('n1', 'n2', 'n3'));
 
-describe("the leader's log after a snapshot that it sends to a follower", () => {
+describe("the part of the leader's log that follows a snapshot being sent to a follower", () => {
   /** n1 writes an entry and takes a snapshot. Returns its first stored entry afterwards. */
   function compactAgain(cluster: ScriptedCluster): number {
     cluster.propose('n1', 'more');
@@ -71,7 +71,7 @@ describe("the leader's log after a snapshot that it sends to a follower", () => 
     expect(outlasted.indexOf(false)).toBe(14);
   });
 
-  it('is compacted once the follower has received it, without waiting for another snapshot', () => {
+  it('is compacted once the follower has received the snapshot, without waiting for another snapshot', () => {
     const cluster = behind(1);
     compactAgain(cluster);
     cluster.transferSnapshot('n1');
@@ -98,7 +98,7 @@ describe("the leader's log after a snapshot that it sends to a follower", () => 
 });
 
 describe('a follower that needs compacted entries', () => {
-  it('is sent a snapshot, and no append before that has ended', () => {
+  it('is sent a snapshot, and no append until the transfer has ended', () => {
     const cluster = behind();
     expect(cluster.node('n1').snapshotRequests).toEqual([{ to: 'n3', term: 1 }]);
     expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({ state: 'snapshot', match: 1 });
@@ -117,7 +117,7 @@ describe('a follower that needs compacted entries', () => {
     expect(peerOf(cluster, 'n1', 'n3').state).toBe('snapshot');
   });
 
-  it('that got it is sent what comes after it, and agrees', () => {
+  it('is sent the entries after the snapshot once it has received the snapshot, and catches up', () => {
     const cluster = behind();
     cluster.transferSnapshot('n1');
     expect(cluster.node('n3').view).toMatchObject({ snapshot: 4, commit: 4, last: 4, firstStored: 5 });
@@ -129,7 +129,7 @@ describe('a follower that needs compacted entries', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('that did not get it is tried again after its next answer, not at once and not never', () => {
+  it('is sent the snapshot again after a failed transfer, but only once it has answered a heartbeat', () => {
     const cluster = behind();
     cluster.transferSnapshot('n1', false);
     expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({ state: 'probe', match: 1, next: 2 });
@@ -145,7 +145,7 @@ describe('a follower that needs compacted entries', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c', 'd', 'e']);
   });
 
-  it('whose own log turns out to reach far enough gets appends, though the snapshot is still on its way', () => {
+  it('gets appends while the snapshot is still in flight, if its log turns out to be long enough', () => {
     const cluster = behind();
     // A late answer to an old append shows that the follower has more entries than the leader knew.
     hearRaw(cluster, 'n1', 'n3', { type: 'append-accepted', term: 1, match: 4, round: 0 });
@@ -168,7 +168,7 @@ describe('a follower that needs compacted entries', () => {
     expect(cluster.node('n3').view.last).toBe(5);
   });
 
-  it('is not sent one while it does not answer', () => {
+  it('is not sent a snapshot while it is unresponsive', () => {
     let wanted = 0;
     const cluster = ledByN1({
       limits: { keepEntries: 0, keepEntriesForSlow: 0 },
@@ -192,7 +192,7 @@ describe('a follower that needs compacted entries', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('gets a newer one next when the log was compacted further meanwhile', () => {
+  it('is sent a second, newer snapshot if the log was compacted further during the first transfer', () => {
     const cluster = behind();
     const { id } = cluster.node('n3');
     const meta = cluster.node('n1').disk.snapshot as SnapshotMeta;
@@ -214,7 +214,7 @@ describe('a follower that needs compacted entries', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['a', 'b', 'c', 'd', 'e', 'f']);
   });
 
-  it('catches up however slow it is, again and again', () => {
+  it('catches up every time, however often it falls behind', () => {
     const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     for (let round = 0; round < 4; round++) {
       for (let count = 0; count < 10; count++) {
@@ -233,7 +233,7 @@ describe('a follower that needs compacted entries', () => {
 });
 
 describe("a node's own snapshot", () => {
-  it('lets the log be compacted, but for what is to stay behind it', () => {
+  it('lets the log be compacted, except for the last keepEntries entries that the snapshot covers', () => {
     for (const keepEntries of [0, 2, 100]) {
       const cluster = ledByN1({ limits: { keepEntries, keepEntriesForSlow: 0 } });
       cluster.propose('n1', 'a', 'b', 'c', 'd');
@@ -247,7 +247,7 @@ describe("a node's own snapshot", () => {
     }
   });
 
-  it('leaves a log that goes on: appends, elections and restarts work as before', () => {
+  it('leaves a usable log, so that appends, elections and restarts work as before', () => {
     const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     cluster.propose('n1', 'a', 'b');
     cluster.stabilize();
@@ -264,7 +264,7 @@ describe("a node's own snapshot", () => {
     for (const node of cluster.nodes) expect(textsOf(node)).toEqual(['a', 'b', 'c']);
   });
 
-  it('keeps the configuration of its position, while a newer one is in the log', () => {
+  it('records the configuration that was in effect at its index, even if the log has a newer configuration', () => {
     const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     cluster.propose('n1', 'x');
     cluster.stabilize();

@@ -19,7 +19,7 @@ const indices = (entries: readonly { readonly index: number }[]): number[] =>
   entries.map(({ index }) => index);
 
 describe('the log', () => {
-  it('knows the terms of what it holds and of the position before, and of nothing else', () => {
+  it('knows only the terms of its entries and of the position just before its first entry', () => {
     const terms = [0, 2, 3, 4, 5, 6, 7, 1_000].map((index) => log().termAt(index));
     expect(terms).toEqual([undefined, undefined, 3, 4, 5, 6, undefined, undefined]);
   });
@@ -48,17 +48,17 @@ describe('the log', () => {
     [5, 6, 3, [5]],
   ];
   it.each(SLICES)(
-    'gives out what lies from %i through %i within %d bytes',
+    'returns the entries from index %i through %i that fit into %d bytes, but at least one if any exists',
     (from, through, bytes, expected) => {
       expect(indices(log().slice(from, through, bytes))).toEqual(expected);
     },
   );
 
-  it('gives out nothing that is compacted away, and says so', () => {
+  it('throws if it is asked for compacted entries', () => {
     for (const from of [0, 2, 3]) expect(() => log().slice(from, 6, 100)).toThrow(InvariantError);
   });
 
-  it('is compacted through any position that it holds, to the last one', () => {
+  it('can be compacted through any of its positions, including the last', () => {
     for (const [through, left] of [
       [3, [4, 5, 6]],
       [4, [5, 6]],
@@ -75,7 +75,7 @@ describe('the log', () => {
     for (const through of [2, 7]) expect(() => log().compact(logIndex(through))).toThrow(InvariantError);
   });
 
-  it('goes on behind its end, after a truncation and after a compaction, never with a gap or an older term', () => {
+  it('accepts appends at its end after a truncation or a compaction, but refuses a gap or an older term', () => {
     const some = log();
     some.append([commandAt(7, 6)]);
     some.truncateFrom(logIndex(6));
@@ -102,7 +102,7 @@ describe('the log', () => {
     expect(() => log().truncateFrom(logIndex(3))).toThrow(InvariantError);
   });
 
-  it('becomes that of a snapshot, before or behind its end', () => {
+  it('can be reset to the position of a snapshot, whether that position is before or after its end', () => {
     for (const position of [at(4, 4), at(6, 7), at(50, 9)]) {
       const some = log();
       some.reset(position);

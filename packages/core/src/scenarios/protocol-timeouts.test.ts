@@ -37,7 +37,7 @@ describe('election timeouts', () => {
   }
 
   it.each(['follower', 'candidate'] as const)(
-    'of a %s lie anywhere from one to nearly two periods',
+    'of a %s range from the configured timeout to just under twice that timeout',
     (role) => {
       const seen = new Set<number>();
       for (let count = 0; count < CLUSTERS; count++) for (const ticks of timeouts(role)) seen.add(ticks);
@@ -45,7 +45,7 @@ describe('election timeouts', () => {
     },
   );
 
-  it.each(['follower', 'candidate'] as const)('let mostly one %s come first', (role) => {
+  it.each(['follower', 'candidate'] as const)('usually expire on one %s before all the others', (role) => {
     let conflicts = 0;
     for (let count = 0; count < CLUSTERS; count++) {
       const drawn = timeouts(role);
@@ -57,7 +57,7 @@ describe('election timeouts', () => {
     expect(conflicts / CLUSTERS).toBeLessThan(0.33);
   });
 
-  it('differ from one election of a node to the next', () => {
+  it('are drawn again for each attempt of the same node', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: { electionTicks: 50 } });
     const drawn = Array.from({ length: 8 }, () =>
       tickUntil(cluster, 'n1', () => {

@@ -26,8 +26,8 @@ function expectLeads(cluster: ScriptedCluster, name: string, term: number): void
   expect(cluster.nodes.filter((node) => node.alive && node.view.role === 'leader')).toHaveLength(1);
 }
 
-describe('a transfer', () => {
-  it('to who is up to date takes one message, and works although everybody just heard the leader', () => {
+describe('a leadership transfer', () => {
+  it('to an up-to-date follower takes one message, and succeeds although all nodes have just heard from the leader', () => {
     const cluster = ledByN1();
     const asked = sentIn(transfer(cluster, 'n2'), 'timeout-now');
     expect(asked).toEqual([
@@ -39,7 +39,7 @@ describe('a transfer', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', leader: 'n2' });
   });
 
-  it('there and back again ends where it began', () => {
+  it('can be reversed by a second transfer to the original leader', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n3');
     cluster.stabilize();
@@ -52,7 +52,7 @@ describe('a transfer', () => {
     expect(textsOf(cluster.node('n1'))).toEqual(['x']);
   });
 
-  it('asked of a follower ends at once: only a leader hands over', () => {
+  it('that is requested on a follower ends at once, because only a leader can transfer leadership', () => {
     const cluster = ledByN1();
     const effects = cluster.step('n2', { type: 'transfer', to: cluster.node('n3').id });
     expect(effects).toEqual([{ type: 'transfer-ended' }]);
@@ -71,7 +71,7 @@ describe('a transfer', () => {
     expectLeads(cluster, 'n1', 1);
   });
 
-  it('to who is late waits until it has everything, and until that is durable', () => {
+  it('to a lagging follower waits until that follower has stored all entries durably', () => {
     const cluster = ledByN1();
     cluster.crash('n2');
     cluster.propose('n1', 'a');
@@ -93,7 +93,7 @@ describe('a transfer', () => {
     expect(textsOf(cluster.node('n2'))).toEqual(['a', 'b']);
   });
 
-  it('to who needs a snapshot first waits for that as well', () => {
+  it('to a follower that needs a snapshot waits until the snapshot is installed', () => {
     const cluster = ledByN1({ limits: { keepEntries: 0, keepEntriesForSlow: 0 } });
     cluster.crash('n2');
     cluster.propose('n1', 'a', 'b', 'c');
@@ -108,7 +108,7 @@ describe('a transfer', () => {
     expectLeads(cluster, 'n2', 2);
   });
 
-  it('that finds no heir within an election timeout ends, and proposals are taken again', () => {
+  it('that does not succeed within an election timeout ends, and the leader accepts proposals again', () => {
     const cluster = ledByN1();
     cluster.crash('n2');
     cluster.propose('n1', 'x');
@@ -126,7 +126,7 @@ describe('a transfer', () => {
     expect(only(cluster.propose('n1', 'z'), 'proposed')).toHaveLength(1);
   });
 
-  it('under way is over when the leader hears of a newer term', () => {
+  it('in progress ends when the leader learns of a newer term', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n3');
     cluster.drop();
@@ -158,7 +158,7 @@ describe('a transfer', () => {
   it.each([
     ['removed', '-n2'],
     ['made a learner', '~n2'],
-  ])('to who is being %s is refused, and while one is under way nobody can be', (_, word) => {
+  ])('is refused if its target is being %s, and such a membership change is refused during a transfer', (_, word) => {
     const cluster = ledByN1();
     transfer(cluster, 'n2');
     cluster.drop();
@@ -201,7 +201,7 @@ describe('a transfer', () => {
     });
   });
 
-  it('to another, while one is under way, takes its place', () => {
+  it('to a different target replaces the transfer in progress', () => {
     const cluster = ledByN1();
     cluster.crash('n2');
     cluster.propose('n1', 'x');
@@ -213,7 +213,7 @@ describe('a transfer', () => {
     expectLeads(cluster, 'n3', 2);
   });
 
-  it('to the same, while it is under way, does not begin anew: it ends when the first would', () => {
+  it('to the same target does not restart the timeout of the transfer in progress', () => {
     const cluster = ledByN1();
     cluster.crash('n2');
     cluster.propose('n1', 'x');
@@ -241,7 +241,7 @@ describe('a transfer', () => {
 });
 
 describe("a leader's request to campaign", () => {
-  it('is not followed by who is no member of the newest configuration it knows', () => {
+  it('is ignored by a node that is not a member of the newest configuration that it knows', () => {
     const cluster = ledByN1({ size: 3, spares: 1 });
     hearRaw(cluster, 'n4', 'n2', { type: 'timeout-now', term: 1, last: { index: 0, term: 0 } });
     expect(cluster.node('n4').view).toMatchObject({ role: 'follower', term: 1, votedFor: null });

@@ -14,7 +14,7 @@ describe('a vote', () => {
     ['n2', 'n3', false],
     ['n1', 'n2', false],
   ];
-  it.each(VOTES)('of a term, given to %s, is asked for by %s: %s', (votedFor, candidate, granted) => {
+  it.each(VOTES)('goes to only one candidate per term (earlier vote: %s, candidate: %s, granted: %s)', (votedFor, candidate, granted) => {
     const disk = diskOf([], 1, votedFor === undefined ? {} : { votedFor });
     const cluster = withN1As('follower', { disks: { n1: disk } });
     const effects = hearRaw(cluster, 'n1', candidate, {
@@ -33,7 +33,7 @@ describe('a vote', () => {
     expect(only(effects, 'send').map(({ after }) => after)).toEqual([writes[0] ?? 0]);
   });
 
-  it('is asked for with the position that the log ends with, from every member, once what it says is durable', () => {
+  it("is requested from every member with the candidate's last log position, once the candidate's term and own vote are durable", () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2, 2], 2) } });
     const effects = cluster.step('n1', { type: 'campaign' });
     const [write] = only(effects, 'persist');
@@ -50,7 +50,7 @@ describe('a vote', () => {
   });
 
   it.each(ROLES)(
-    'of a newer term is given by a %s, by one that leads only if its own successor asks',
+    'for a newer term is granted in any role, but by a leader only if the request is part of a leadership transfer (role: %s)',
     (role) => {
       for (const transfer of [false, true]) {
         const cluster = withN1As(role, { disks: { n1: diskOf([1], 5) } });
@@ -73,7 +73,7 @@ describe('a vote', () => {
     },
   );
 
-  it('is refused in its own term by who stands or leads', () => {
+  it('is refused by a candidate or a leader of the same term', () => {
     for (const role of ['candidate', 'leader'] as const) {
       const cluster = withN1As(role);
       const effects = hearRaw(cluster, 'n1', 'n2', {
@@ -99,7 +99,7 @@ describe('a vote', () => {
     [1, 3, true],
     [3, 3, true],
   ];
-  it.each(['pre-vote-request', 'vote-request'] as const)('is worth what the log is worth: %s', (type) => {
+  it.each(['pre-vote-request', 'vote-request'] as const)("is granted only if the candidate's log is at least as up to date as the voter's (%s)", (type) => {
     for (const [index, term, granted] of LASTS) {
       const cluster = withN1As('follower', { disks: { n1: diskOf([2, 2], 3) } });
       const effects = hearRaw(cluster, 'n1', 'n2', { type, term: 4, last: at(index, term), transfer: false });

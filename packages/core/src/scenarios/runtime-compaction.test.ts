@@ -34,7 +34,7 @@ function installed({ events }: Server): number {
 }
 
 describe('the entries that stay in the log although a snapshot covers them', () => {
-  it('number as many as keepEntries, in memory and on disk', async () => {
+  it('are limited to keepEntries, in memory and on disk', async () => {
     const [leader] = await cast({ snapshotEveryEntries: 10, keepEntries: 4, keepEntriesForSlow: 4 });
     await commit(25, 3);
     for (const member of cluster.members) {
@@ -48,7 +48,7 @@ describe('the entries that stay in the log although a snapshot covers them', () 
     expect(leader.machine.texts).toHaveLength(26);
   });
 
-  it('are more numerous for a responsive follower with a slow disk, which then needs no snapshot', async () => {
+  it('are extended for a responsive follower with a slow disk, which then needs no snapshot', async () => {
     const [leader, late] = await cast({ snapshotEveryEntries: 10, keepEntries: 2, keepEntriesForSlow: 100 });
     late.log.stuck = true;
     await commit(45, 2);
@@ -75,7 +75,7 @@ describe('the entries that stay in the log although a snapshot covers them', () 
     expect(installed(late)).toBe(1);
   });
 
-  it('do not increase for a follower that does not answer', async () => {
+  it('are not extended for a follower that does not answer', async () => {
     const [leader, late] = await cast({
       snapshotEveryEntries: 10,
       keepEntries: 2,

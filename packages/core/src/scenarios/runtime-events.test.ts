@@ -187,7 +187,7 @@ describe('the events of a node', () => {
     cluster.verify();
   });
 
-  it('about progress come at most once a tick, and not while nothing changes', async () => {
+  it('report progress at most once per tick, and only if something has changed', async () => {
     cluster = await ledgers(3, { node: { heartbeatMs: 100 } });
     const leader = await cluster.elected();
     const begin = of(leader.events, 'progress').length;

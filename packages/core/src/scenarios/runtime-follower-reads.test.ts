@@ -22,7 +22,7 @@ async function cast(): Promise<readonly [leader: Server, follower: Server, other
 }
 
 describe('reads on followers', () => {
-  it('see what was acknowledged before, even if the follower has not heard that it is committed', async () => {
+  it('see every write that was acknowledged earlier, even if the follower has not yet learned that it is committed', async () => {
     const [leader, follower] = await cast();
     const { outcome } = await cluster.settled(cluster.propose(leader, 'x'));
     expect(outcome?.ok).toBe(true);
@@ -77,7 +77,7 @@ describe('reads on followers', () => {
     });
   });
 
-  it('are never answered from the state of a follower that is cut off with its old leader', async () => {
+  it('are never answered by a follower that is partitioned away together with its old leader', async () => {
     cluster = await ledgers(5);
     await one(cluster, 'first');
     const leader = await cluster.elected();

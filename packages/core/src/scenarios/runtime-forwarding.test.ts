@@ -64,7 +64,7 @@ describe('commands that a follower forwards', () => {
     expect(follower.machine.texts, 'applied here by the time it is answered').toEqual(['first', ...texts]);
   });
 
-  it('are answered before the next heartbeat, even if they commit just before the follower acknowledges them', async () => {
+  it('are answered before the next heartbeat, even if they commit just before the follower acknowledges their entries', async () => {
     const { leader, follower } = await cast({ heartbeatMs: 400, electionTimeoutMs: 2_000 });
     divert('append-accepted', (from, to, message) => {
       if (from === follower.id) cluster.hub.deliver(from, to, message, 2);
@@ -281,7 +281,7 @@ describe('commands that a follower forwards', () => {
     expect(asked).toMatchObject({ outcome: UNKNOWN, settled: 1 });
   });
 
-  it('after a restart are not mistaken for duplicates of the commands that it forwarded before the restart', async () => {
+  it('after a restart are not mistaken for duplicates of commands that were forwarded before the restart', async () => {
     const { follower } = await cast();
     for (const text of ['a', 'b', 'c']) {
       const asked = await cluster.settled(cluster.propose(follower, text));

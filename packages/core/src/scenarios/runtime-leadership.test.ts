@@ -64,7 +64,7 @@ describe('stepping down', () => {
     expect(leader.node?.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('leaves the cluster without a leader only until the next election if no node can take over', async () => {
+  it('when no node can take over leaves the cluster without a leader, but only until the next election', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id).add(other.id);
     leader.node?.stepDown();
@@ -126,7 +126,7 @@ describe('a leadership transfer', () => {
     expect(transfers(leader), 'one hand-over, whoever asked for it').toEqual([`to ${follower.id}`, 'over']);
   });
 
-  it('that replaces a transfer to another target answers its caller only when it has ended', async () => {
+  it('that replaces a transfer to another target answers its caller only when the new transfer has ended', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id);
     const first = leader.node?.transferLeadership(follower.id) ?? Promise.resolve(true);
@@ -198,7 +198,7 @@ describe('forgetting the leader', () => {
 });
 
 describe("excusing a peer's silence", () => {
-  it('keeps followers from campaigning for as long as the excuse lasts', async () => {
+  it('keeps followers from campaigning while the silent leader is excused', async () => {
     const [leader, follower, other] = await cast();
     for (const { node } of [follower, other]) node?.excuse(leader.id, 3_000);
     await cluster.crash(leader);
@@ -207,7 +207,7 @@ describe("excusing a peer's silence", () => {
     expect(tookMs).toBeLessThan(5_000);
   });
 
-  it('keeps a leader in office until the excuse is withdrawn', async () => {
+  it('keeps a leader whose followers are silent in office until the excuse is withdrawn', async () => {
     const [leader, follower, other] = await cast();
     leader.node?.excuse(follower.id, 60_000);
     for (const member of [follower, other]) await cluster.crash(member);

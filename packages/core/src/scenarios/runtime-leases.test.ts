@@ -107,7 +107,7 @@ async function marginOf(
 }
 
 describe('leases', () => {
-  it('answer reads at once, without a message, and only as long as they last', async () => {
+  it('let the leader answer reads at once and without a message, but only until they expire', async () => {
     const [leader] = await skewed(1, 1, 1);
     cluster.hub.resetTraffic();
     const reading = cluster.read(leader);

@@ -201,7 +201,7 @@ describe('when a running node restores snapshots', () => {
     await others.until(() => slow.machine.restores > 0);
   }
 
-  it('etcd#18055: none that waits to be restored is removed when one of its own is finished', async () => {
+  it('etcd#18055: a received snapshot that is waiting to be restored is not removed when the node finishes a snapshot of its own', async () => {
     await start();
     storeOfSlow().gate.close();
     await commit(6);

@@ -68,7 +68,7 @@ describe('stopping a node', () => {
     node.forgetLeader();
   });
 
-  it('ends all its messages, applying and timers, and emits "stopped" as its last event', async () => {
+  it('stops it from sending messages, applying entries and running timers, and emits "stopped" as its last event', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();

@@ -28,7 +28,7 @@ function leaderWithSlowDisk(): ScriptedCluster {
 }
 
 describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
-  it('what the others stored is committed and applied; a crash of the leader takes none of it back', () => {
+  it('an entry that the followers have stored is committed and applied, and survives a crash of the leader', () => {
     const cluster = leaderWithSlowDisk();
     expect(textsOf(cluster.node('n1'))).toEqual(['x']);
     cluster.crash('n1');
@@ -45,7 +45,7 @@ describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
     expect(cluster.node('n1').view.last).toBe(3);
   });
 
-  it('one other disk and the leader’s own are a majority only once the leader’s has it', () => {
+  it('an entry that only one follower has stored commits only once the leader has stored it too', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     cluster.propose('n1', 'x');
@@ -57,7 +57,7 @@ describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
     expect(cluster.node('n1').view.commit).toBe(2);
   });
 
-  it('a snapshot that reaches beyond the leader’s own log on the disk stands for it after a crash', () => {
+  it("a snapshot that goes beyond the leader's stored log replaces that log after a crash", () => {
     const cluster = leaderWithSlowDisk();
     expect(cluster.node('n1').snapshot()).toMatchObject({ index: 2, term: 1 });
     cluster.crash('n1');
@@ -71,7 +71,7 @@ describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
     expect(textsOf(cluster.node('n1'))).toEqual(['x', 'y']);
   });
 
-  it('and heartbeats, appends and acknowledgements of others do not wait for it', () => {
+  it("heartbeats, appends and the followers' acknowledgements do not wait for the leader's disk", () => {
     const cluster = leaderWithSlowDisk();
     for (let count = 0; count < 40; count++) {
       cluster.propose('n1', String(count));
@@ -85,8 +85,8 @@ describe('thesis §10.2.1: the leader’s own disk is the slowest', () => {
   });
 });
 
-describe('thesis §10.2.2: appends are sent ahead of their answers', () => {
-  it('and one that is lost in their midst costs a question and a repetition, no more', () => {
+describe('thesis §10.2.2: appends are pipelined', () => {
+  it('if one append in the middle is lost, the leader only probes and resends the missing entries', () => {
     let appends = 0;
     const cluster = new ScriptedCluster({
       size: 2,
@@ -108,7 +108,7 @@ describe('thesis §10.2.2: appends are sent ahead of their answers', () => {
     expect(appends).toBeLessThanOrEqual(8 + 8);
   });
 
-  it('in any order and more than once', () => {
+  it("the follower's log ends up complete even if the appends arrive out of order or more than once", () => {
     for (const order of [
       [3, 2, 1, 0],
       [1, 0, 3, 2, 0, 1],
@@ -131,7 +131,7 @@ describe('thesis §10.2.2: appends are sent ahead of their answers', () => {
     }
   });
 
-  it('and a follower’s answer covers only what is on its disk, however much it has received', () => {
+  it('a follower acknowledges only the entries that are on its disk, however many it has received', () => {
     const cluster = new ScriptedCluster({ size: 2, limits: { ...LIMITS, maxAppendBytes: 1 } });
     cluster.elect('n1');
     const effects = cluster.propose('n1', 'a', 'b', 'c');

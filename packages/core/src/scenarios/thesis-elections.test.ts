@@ -20,7 +20,7 @@ import {
 
 const LIMITS = { electionTicks: 10, heartbeatTicks: 2 };
 
-describe('thesis §3.8: a vote and a crash', () => {
+describe('thesis §3.8: a voter crashes', () => {
   const asked: VoteRequest = { type: 'vote-request', term: term(3), last: at(1, 1), transfer: false };
 
   function voter(): ScriptedCluster {
@@ -35,7 +35,7 @@ describe('thesis §3.8: a vote and a crash', () => {
     return answer?.message.type === 'vote-response' && answer.message.granted;
   }
 
-  it('before the vote was stored: it was not given, and another may have it', () => {
+  it('before it has stored its vote, and may then vote for another candidate', () => {
     const cluster = voter();
     hear(cluster, 'n2', 'n1', asked);
     expect(cluster.network).toEqual([]);
@@ -45,7 +45,7 @@ describe('thesis §3.8: a vote and a crash', () => {
     expect(answers(cluster, 'n3')).toBe(true);
   });
 
-  it('after it was stored and before it was sent: it stands, for that candidate alone', () => {
+  it('after storing its vote but before sending it, and then votes only for the same candidate', () => {
     const cluster = voter();
     hear(cluster, 'n2', 'n1', asked);
     cluster.crash('n2', 1);
@@ -55,7 +55,7 @@ describe('thesis §3.8: a vote and a crash', () => {
     expect(answers(cluster, 'n1')).toBe(true);
   });
 
-  it('after it was sent: the candidate leads, and the voter follows it again', () => {
+  it('after sending its vote, and follows the elected candidate once it has restarted', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.step('n1', { type: 'campaign' });
     flush(cluster, 'n1');
@@ -69,8 +69,8 @@ describe('thesis §3.8: a vote and a crash', () => {
   });
 });
 
-describe('thesis §3.10: leadership is handed over', () => {
-  it('and not to a target that is too slow: the leader gives up, leads on, and takes proposals', () => {
+describe('thesis §3.10: a leadership transfer', () => {
+  it('is abandoned if the target is too slow, and the leader stays in office and accepts proposals again', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     cluster.propose('n1', 'a');
@@ -90,7 +90,7 @@ describe('thesis §3.10: leadership is handed over', () => {
     expect(textsOf(cluster.node('n1'))).toEqual(['a', 'b']);
   });
 
-  it('and not to a target that has lost its place meanwhile: it checks what its leader held', () => {
+  it("does not make the target campaign until the target's log reaches the leader's last entry", () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     cluster.propose('n1', 'a');
@@ -107,8 +107,8 @@ describe('thesis §3.10: leadership is handed over', () => {
   });
 });
 
-describe('thesis §6.2: who leads, and for how long', () => {
-  it('is known to every follower as soon as it hears from the leader, and told to whoever asks', () => {
+describe('thesis §6.2: leadership', () => {
+  it('is known to every follower that has heard from the leader, and the follower names the leader when it refuses a proposal', () => {
     const cluster = new ScriptedCluster({ size: 3, learners: 1, limits: { ...LIMITS, forward: false } });
     expect(only(cluster.propose('n2', 'x'), 'refused')).toMatchObject([{ leader: null }]);
     cluster.elect('n1');
@@ -118,7 +118,7 @@ describe('thesis §6.2: who leads, and for how long', () => {
       ]);
   });
 
-  it('ends for a leader without a majority within an election timeout, whatever is asked of it', () => {
+  it('ends within an election timeout if the leader has no majority, even while proposals keep arriving', () => {
     const cluster = new ScriptedCluster({ size: 5, limits: LIMITS });
     cluster.elect('n1');
     const effects = [];
@@ -134,7 +134,7 @@ describe('thesis §6.2: who leads, and for how long', () => {
     expect(cluster.node('n1').view.commit).toBe(1);
   });
 
-  it('goes on with the smallest majority, even if it is never the same one', () => {
+  it('continues with a bare majority, even if the members of that majority keep changing', () => {
     const cluster = new ScriptedCluster({ size: 5, limits: LIMITS });
     cluster.elect('n1');
     for (let count = 0; count < 100; count++) {
@@ -147,8 +147,8 @@ describe('thesis §6.2: who leads, and for how long', () => {
   });
 });
 
-describe('thesis §9.6: a node that was cut off returns', () => {
-  it('with the term it left with, and is no trouble, however long it was away', () => {
+describe('thesis §9.6: a node that was cut off', () => {
+  it('returns with its term unchanged and does not disturb the leader, however long it was away', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     for (let count = 0; count < 300; count++) {
@@ -169,7 +169,7 @@ describe('thesis §9.6: a node that was cut off returns', () => {
     expect(cluster.node('n3').view).toMatchObject({ role: 'follower', leader: 'n1', last: logIndex(31) });
   });
 
-  it('and is listened to once the others miss their leader as well', () => {
+  it('can be elected once the other nodes have lost their leader too', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     cluster.crash('n1');

@@ -31,7 +31,7 @@ function pass(cluster: ScriptedCluster, ticks: number): void {
 }
 
 describe('thesis §4.2.1: newcomers catch up before they vote', () => {
-  it('a newcomer that falls behind round after round becomes a voter after the first round that is short enough', () => {
+  it('a newcomer that keeps falling behind becomes a voter after the first catch-up round that is short enough', () => {
     const cluster = new ScriptedCluster({ size: 1, spares: 1, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '+n2');
@@ -63,7 +63,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
   // The first catch-up round can take longer than an election timeout, as the transfer of a snapshot does. If nothing
   // is proposed afterwards, the leader sends the newcomer no more appends, so no acknowledgement ends a second, shorter
   // round. The newcomer must become a voter all the same.
-  it('a newcomer whose snapshot took long becomes a voter of a leader that has nothing new to tell', () => {
+  it('a newcomer whose snapshot transfer was slow becomes a voter even if the leader has no new entries to send', () => {
     const cluster = new ScriptedCluster({ size: 1, spares: 1, limits: LIMITS });
     cluster.elect('n1');
     cluster.propose('n1', 'a', 'b');
@@ -84,7 +84,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
     expect(configurationOf(cluster, 'n1')).toEqual(configuration(names('n1', 'n2')));
   });
 
-  it('a newcomer that cannot be reached costs nothing: no vote, no commit, and the change can be called off', () => {
+  it('an unreachable newcomer does not become a voter or delay commits, and the change can be cancelled', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 1, limits: LIMITS });
     cluster.elect('n1');
     cluster.crash('n4');
@@ -108,7 +108,7 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
     expect(configurationOf(cluster, 'n1')).toEqual(configuration(names('n1', 'n2', 'n3')));
   });
 
-  it('a change that waits for a newcomer is gone on with by the next leader', () => {
+  it('the next leader continues a change that is waiting for a newcomer', () => {
     const cluster = new ScriptedCluster({ size: 3, spares: 1, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '+n4');
@@ -121,8 +121,8 @@ describe('thesis §4.2.1: newcomers catch up before they vote', () => {
   });
 });
 
-describe('thesis §4.2.2: a leader removes itself', () => {
-  it('and leads until its removal has committed, without counting itself, and hands over', () => {
+describe('thesis §4.2.2: a leader that removes itself', () => {
+  it('leads without counting itself until its removal has committed, and then transfers leadership', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '-n1');
@@ -136,7 +136,7 @@ describe('thesis §4.2.2: a leader removes itself', () => {
     expect(textsOf(cluster.node(cluster.leader?.id ?? ''))).toEqual(['x']);
   });
 
-  it('and stays leader of a removal that no majority of the others has', () => {
+  it('remains the leader until a majority of the remaining voters has stored its removal', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '-n1');
@@ -153,7 +153,7 @@ describe('thesis §4.2.2: a leader removes itself', () => {
 });
 
 describe('thesis §4.2.3: a server that was removed', () => {
-  it('and never heard of it disturbs nobody: it asks for pre-votes, gets none, and raises no term', () => {
+  it('without learning of it disturbs no node, because it gets no pre-votes and so never raises its term', () => {
     const cluster = new ScriptedCluster({ size: 4, limits: LIMITS });
     cluster.elect('n1');
     pass(cluster, 2);
@@ -176,7 +176,7 @@ describe('thesis §4.2.3: a server that was removed', () => {
     for (const { view } of cluster.nodes) expect(view.term).toBe(1);
   });
 
-  it('is not listened to with a newer term either, as long as a leader lives', () => {
+  it('is ignored even if it campaigns with a newer term, as long as the leader is alive', () => {
     const cluster = new ScriptedCluster({ size: 4, limits: LIMITS });
     cluster.elect('n1');
     pass(cluster, 2);
@@ -196,7 +196,7 @@ describe('thesis §4.2.3: a server that was removed', () => {
     expect(only(cluster.propose('n1', 'x'), 'proposed')).toHaveLength(1);
   });
 
-  it('cannot make the leader step down by answering its farewell with a newer term', () => {
+  it("cannot make the leader step down by answering the leader's last heartbeats with a newer term", () => {
     const cluster = new ScriptedCluster({ size: 4, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '-n4');
@@ -212,7 +212,7 @@ describe('thesis §4.2.3: a server that was removed', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'leader', term: 1 });
   });
 
-  it('that hears of its removal ends its campaigns for good', () => {
+  it('never campaigns again once it has learned of its removal', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LIMITS });
     cluster.elect('n1');
     change(cluster, 'n1', '-n3');
@@ -244,7 +244,7 @@ describe('thesis §4.3: the leader crashes in each phase of a change', () => {
   ];
 
   for (const [phase, last, heardBy] of PHASES) {
-    it(`${phase}: the change is gone through with or not, and everybody agrees which`, () => {
+    it(`${phase}: the change is either completed or abandoned, and all voters agree on the outcome`, () => {
       const cluster = new ScriptedCluster({ size: 3, spares: 2, limits: LIMITS });
       cluster.elect('n1');
       change(cluster, 'n1', '+n4', '+n5', '-n2', '-n3');

@@ -53,8 +53,8 @@ function readsAlone(cluster: ScriptedCluster, id: number, now: number): boolean 
   return answered;
 }
 
-describe('thesis §6.4: reads by rounds', () => {
-  it('see what was acknowledged before they were asked for, on whichever node they are asked', () => {
+describe('thesis §6.4: reads that are confirmed by a round of heartbeats', () => {
+  it('see every write that was acknowledged before they were requested, on any node', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.tick('n1', 5);
@@ -70,7 +70,7 @@ describe('thesis §6.4: reads by rounds', () => {
     expect(textsOf(cluster.node('n3'))).toEqual(['x']);
   });
 
-  it('of one moment share a round, and one message to each follower', () => {
+  it('need only one round, with one message to each follower', () => {
     const cluster = new ScriptedCluster({ size: 3 });
     cluster.elect('n1');
     cluster.step('n1', { type: 'read', id: 1 });
@@ -81,8 +81,8 @@ describe('thesis §6.4: reads by rounds', () => {
   });
 });
 
-describe('thesis §6.4.1: reads by leases', () => {
-  it('are answered alone for as long as the lease lasts, counted from when its round began', () => {
+describe('thesis §6.4.1: a lease for reads', () => {
+  it('lets the leader answer reads without any message until it expires, and is counted from the start of its heartbeat round', () => {
     const cluster = leasedByN2();
     expect(readsAlone(cluster, 1, 130)).toBe(true);
     expect(readsAlone(cluster, 2, 138.9)).toBe(true);
@@ -98,7 +98,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(readsAlone(cluster, 5, 149)).toBe(false);
   });
 
-  it('are over before anybody else can be elected, though the others’ clocks run as much faster as was allowed', () => {
+  it('expires before another leader can be elected, even if the clocks drift as much as is allowed', () => {
     const drift = 0.1;
     const electionTimeoutMs = 500;
     const clock = new VirtualClock();
@@ -125,7 +125,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(leaseEnds).toBeGreaterThan(electionTimeoutMs / 2);
   });
 
-  it('end with a promise that lasts an election timeout, by the ticks of who gave it', () => {
+  it("relies on a follower's promise not to vote, which lasts for an election timeout of that follower's own ticks", () => {
     const cluster = leasedByN2();
     // At time 130, n2 promised not to vote. Its first tick may come at once. After nine ticks it still refuses to vote
     // for n3, and after ten it votes.
@@ -144,7 +144,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(readsAlone(cluster, 1, 140)).toBe(false);
   });
 
-  it('rest on the promise of a node that restarted since it gave it', () => {
+  it('stays safe if a follower restarts, because the follower still keeps its promise not to vote', () => {
     const cluster = leasedByN2();
     cluster.crash('n2');
     cluster.restart('n2');
@@ -159,7 +159,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(cluster.node('n3').view.role).toBe('leader');
   });
 
-  it('rest on a promise that nobody can talk a node out of: a leader that is said to be gone still counts', () => {
+  it('stays safe if a follower is told to forget the leader, because the follower still keeps its promise not to vote', () => {
     const cluster = leasedByN2();
     cluster.step('n2', { type: 'forget-leader' });
     cluster.step('n3', { type: 'campaign' });
@@ -167,7 +167,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(cluster.node('n3').view.role).toBe('candidate');
   });
 
-  it('stop for good once anybody was asked to campaign, by a transfer or on the way out', () => {
+  it('is given up once the leader has asked another node to campaign, in a transfer or when stepping down', () => {
     for (const type of ['transfer', 'step-down'] as const) {
       const cluster = leasedByN2();
       expect(readsAlone(cluster, 1, 131)).toBe(true);
@@ -182,7 +182,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     }
   });
 
-  it('do not begin before the new leader has committed an entry of its own term', () => {
+  it('does not begin until the new leader has committed an entry of its own term', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LEASES });
     forgetLeader(cluster, 'n1', 'n2', 'n3');
     cluster.step('n1', { type: 'campaign' });
@@ -194,7 +194,7 @@ describe('thesis §6.4.1: reads by leases', () => {
     expect(cluster.node('n1').reads).toEqual([]);
   });
 
-  it('are not answered by a leader that no tick has told the time', () => {
+  it('is not needed for reads on a single node, even if no tick has told the node the time', () => {
     const cluster = new ScriptedCluster({ size: 1, limits: LEASES });
     forgetLeader(cluster, 'n1');
     cluster.stabilize();
@@ -208,7 +208,7 @@ describe('thesis §6.4.1: reads by leases', () => {
 
   // n2 has promised not to vote for any node, and that includes itself. If the `campaign` input made n2 start an
   // election at once, n1 could serve a stale read under its lease.
-  it('rest on the promise of a node that is told to campaign at once', () => {
+  it('stays safe if a follower is told to campaign at once', () => {
     const cluster = leasedByN2();
     cluster.step('n2', { type: 'campaign' });
     stabilizeAmong(cluster, 'n2', 'n3');
@@ -220,7 +220,7 @@ describe('thesis §6.4.1: reads by leases', () => {
   // A voter can learn the candidate's term before the vote request arrives. Here it learns the term from the refusal of
   // a pre-vote that it requested before it found its leader. The voter must still keep the promise not to vote that it
   // gave to the leader of the previous term.
-  it('rest on the promise of a node that has heard of a newer term since', () => {
+  it('stays safe if a follower learns of a newer term after it has promised not to vote', () => {
     const cluster = new ScriptedCluster({ size: 3, limits: LEASES });
     forgetLeader(cluster, 'n1', 'n2', 'n3');
     cluster.elect('n1');

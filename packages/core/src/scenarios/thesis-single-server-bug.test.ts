@@ -18,7 +18,7 @@ import {
  * is elected by n3 and n4, begins another change, and commits it with n3. If n1 and n4 could then elect n1, as a
  * majority of the configuration that n1 created, the entries that n2 committed would be lost.
  */
-describe('raft-dev 2015: two changes that were begun by two leaders', () => {
+describe('raft-dev 2015: two membership changes that were begun by different leaders', () => {
   /** Asks n1 for its change, and keeps the resulting joint configuration from reaching any of the other voters. */
   function afterFirstChange(word: string): ScriptedCluster {
     const cluster = new ScriptedCluster({ size: 4, spares: 2 });
@@ -68,7 +68,7 @@ describe('raft-dev 2015: two changes that were begun by two leaders', () => {
     ['two are added', '+n5', '+n6'],
     ['two are removed', '-n2', '-n1'],
   ] as const) {
-    it(`${form}: do not commit on majorities that share nobody`, () => {
+    it(`do not commit on disjoint majorities (members: ${form})`, () => {
       const cluster = afterFirstChange(first);
       const led = cluster.node('n1').view;
       secondChange(cluster, second);

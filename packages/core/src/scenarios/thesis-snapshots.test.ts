@@ -50,7 +50,7 @@ describe('thesis §5: InstallSnapshot', () => {
     await cluster.until(() => cluster.member(id).machine.text === machine.text);
   }
 
-  it('comes in chunks, replaces the follower’s state, and entries follow it', async () => {
+  it("arrives in chunks and replaces the follower's state, after which appends continue", async () => {
     const { leader, behind, sent } = await withOneBehind();
     let chunks = 0;
     sent.onChunk = (count) => (chunks = count);
@@ -62,7 +62,7 @@ describe('thesis §5: InstallSnapshot', () => {
     expect(behind.node.status()).toMatchObject({ snapshot: leader.node.status().snapshot });
   });
 
-  it('is gone on with where it was cut off', async () => {
+  it('resumes where it was interrupted', async () => {
     const { leader, behind, sent } = await withOneBehind();
     sent.onChunk = (count) => {
       if (count === 6) cluster.hub.cut.add(behind.id);
@@ -77,7 +77,7 @@ describe('thesis §5: InstallSnapshot', () => {
     expect(sent.offsets[1]).toBeGreaterThanOrEqual(4 * CHUNK_BYTES);
   });
 
-  it('is gone on with after a restart of the follower in its midst, which until then has the state it had', async () => {
+  it('resumes after the follower restarts in the middle of the transfer, and the follower keeps its old state until the end', async () => {
     const { leader, behind, sent } = await withOneBehind();
     sent.onChunk = (count) => {
       if (count === 6) cluster.hub.cut.add(behind.id);
@@ -94,7 +94,7 @@ describe('thesis §5: InstallSnapshot', () => {
     expect(cluster.member(behind.id).node.status().snapshot).toBe(11);
   });
 
-  it('begins anew when the leader has a newer one by then', async () => {
+  it('starts from the beginning after an interruption if the leader has taken a newer snapshot meanwhile', async () => {
     const { leader, behind, sent } = await withOneBehind();
     sent.onChunk = (count) => {
       if (count === 6) cluster.hub.cut.add(behind.id);
@@ -110,7 +110,7 @@ describe('thesis §5: InstallSnapshot', () => {
     expect(cluster.member(behind.id).node.status().snapshot).toBe(12);
   });
 
-  it('is sent again, and by the next leader, when the first one stops in its midst', async () => {
+  it('is repeated by the next leader if the first leader is cut off in the middle of the transfer', async () => {
     const { leader, behind, sent } = await withOneBehind();
     const other = cluster.members.find(({ id }) => id !== leader.id && id !== behind.id) ?? leader;
     await cluster.until(() => other.machine.text === leader.machine.text);

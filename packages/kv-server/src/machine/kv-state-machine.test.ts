@@ -230,7 +230,7 @@ describe('the session table', () => {
     expect(replica.machine.revision).toBe(0);
   });
 
-  it('expires a session only by log time', () => {
+  it('expires a session by log time, not by a local clock', () => {
     const replica = new Replica();
     const early = replica.openSession(1000);
     const late = replica.openSession(2000);

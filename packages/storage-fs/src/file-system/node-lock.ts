@@ -9,24 +9,31 @@ import { isAnswered, openDoor, removeDoor } from './node-lock-door.ts';
 import { describeThisProcess, isAlive, parseOwner, whereIs, type Owner } from './node-process-owner.ts';
 
 /*
- * Node offers no file locks, and what is usually done instead fails in just the places where servers live:
+ * Node has no file locks, and the usual substitutes fail in containers, which is where servers often run:
  *
- * - A file with a process id says nothing to another container. There every server is process 1, so a second container
- *   on the same volume takes a living owner for a dead one.
- * - An abstract or TCP socket belongs to one network namespace, and so to one container. A socket in the directory may
- *   be 107 bytes deep at most, and must be stolen from the dead by a race.
+ * - A file with a process id means nothing to another container. Every server is process 1 in its own container, so a
+ *   second container on the same volume mistakes a live owner for a dead one.
+ * - An abstract socket or a TCP socket belongs to one network namespace, and therefore to one container. A Unix socket
+ *   in the directory is visible to other containers, but its path may have at most 107 bytes. It also stays behind when
+ *   its owner dies, and processes that try to replace it race with each other.
  *
- * `flock(2)` has none of these faults: the kernel drops it with the last descriptor, kill -9 or not, and it holds across
- * containers that share a volume. Such a lock belongs to the open file, not to the process, so a short-lived `flock`
- * program (util-linux, busybox) that inherits our descriptor can take it for us and go.
+ * `flock(2)` has none of these problems. The kernel releases the lock when its last descriptor is closed, even after
+ * kill -9, and the lock works across containers that share a volume. Such a lock belongs to the open file, not to the
+ * process. So a short-lived `flock` program (util-linux, busybox) can inherit our descriptor, take the lock for us, and
+ * exit.
  *
- * Other systems than Linux lock a second file, the guard, as they open it. The holder of the guard also writes the file with
- * its process id, for those who do not see the guard: earlier releases, and containers in a virtual machine.
+ * On systems other than Linux, the kernel locks a second file, the guard, when that file is opened. The holder of the
+ * guard also writes its process id to the lock file, for processes that cannot see the guard: earlier releases, and
+ * containers in a virtual machine.
  *
- * Without a lock of the kernel, the file with a process id stands in, and the caller is told so (`weak`). It names machine,
- * start and container as well. Who is on this machine is looked for: among the processes, or, from another container, at a
- * socket beside the file, which has a name of its own and so is never stolen. Who is on another machine cannot be looked for,
- * and keeps the lock until a person removes the file.
+ * If no kernel lock is available, the file with the process id is the only lock, and the caller is told so (`weak`).
+ * The file also identifies the owner's machine, boot and container. Whether the owner is still alive is checked as
+ * follows:
+ *
+ * - An owner in the same container is looked up among the running processes.
+ * - An owner in another container on this machine is checked by connecting to its socket beside the lock file. Each
+ *   owner's socket has a unique name, so no process ever has to replace another's socket.
+ * - An owner on another machine cannot be checked. It keeps the lock until an operator removes the file.
  */
 
 const RETRY_MS = 1000;

@@ -150,7 +150,7 @@ describe('FileLogStore', () => {
     expect((await load(fileSystem)).log.entries.map(({ index }) => index)).toEqual([4]);
   });
 
-  it('resets to any position and keeps term and vote', async () => {
+  it('can be reset to any position, and keeps its term and vote', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await load(fileSystem);
     await first.logStore.append({ hardState: hardState(5, 'n1'), entries: [entry(1, 5), entry(2, 5)] });

@@ -60,7 +60,7 @@ describe('recovery of a log', () => {
     expect(Buffer.from(reopened.log.entries[4]?.data ?? []).toString()).toBe('new');
   });
 
-  it('lets no stale record of a torn write come back', async () => {
+  it('erases the intact records of a torn write, so that they cannot reappear later', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     await logStore.append(write(entry(1, 1, new Uint8Array(100).fill(1))));

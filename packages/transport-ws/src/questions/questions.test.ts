@@ -215,7 +215,7 @@ describe('asking', () => {
   });
 });
 
-describe('a node that is asked', () => {
+describe('a node that receives questions', () => {
   const LIMITS = { handshakeTimeoutMs: 1_000, maxPendingConnections: 3, maxQuestionBytes: 20_000 };
   let world: SocketWorld;
   let b: Node;

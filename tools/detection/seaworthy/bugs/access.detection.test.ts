@@ -10,7 +10,7 @@ const PACKAGES = fileURLToPath(new URL('../../../../packages', import.meta.url))
 /** `nx run chaos:bugs` tries all. */
 const CAUGHT_BY = { 'renewal-unchecked': 'rights-kept', 'lease-overhead-leaks': 'answer-exact' };
 
-it('each property of the model catches a bug, and raises no alarm without it', async () => {
+it('each property of the access control model catches a planted bug, and raises no alarm without that bug', async () => {
   const bugs = ACCESS_BUGS.filter(({ id }) => id in CAUGHT_BY);
   const outcomes = await plantBugs(PACKAGES, bugs, () => undefined);
   expect(

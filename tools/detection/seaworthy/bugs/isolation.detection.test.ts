@@ -26,7 +26,7 @@ const QUICK: Partial<Plan> = {
 };
 
 // The simulator checks isolation last, so the checks by revision have passed each of these runs.
-it('the check of isolation catches bugs that the checks by revision miss, and prints the edges', async () => {
+it('the isolation check catches bugs that the revision-based checks miss, and prints the dependency edges', async () => {
   const bugs = ISOLATION_BUGS.map((bug) => ({ ...bug, overrides: QUICK }));
   const outcomes = await plantBugs(PACKAGES, bugs, () => undefined);
   expect(outcomes).toHaveLength(ISOLATION_BUGS.length);

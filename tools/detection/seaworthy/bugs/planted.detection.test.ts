@@ -18,7 +18,7 @@ const QUICK = [
 ];
 
 describe('the simulator', () => {
-  it('catches bugs that others had, and raises no alarm over the same seeds without them', async () => {
+  it('catches planted bugs that other systems have had, and raises no alarm on the same seeds without those bugs', async () => {
     const bugs = PLANTED_BUGS.filter(({ id }) => QUICK.includes(id));
     const outcomes = await plantBugs(PACKAGES, bugs, () => undefined);
     expect(outcomes).toHaveLength(QUICK.length);

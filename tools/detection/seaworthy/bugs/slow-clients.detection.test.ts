@@ -24,7 +24,7 @@ const QUICK: Partial<Plan> = {
 };
 const CAUGHT_BY = { 'bytes-are-no-progress': 'call-succeeds', 'revocation-given-up': 'no-orphaned-lock' };
 
-it('each property of slow clients catches a bug, and raises no alarm without it', async () => {
+it('each property that is checked for slow clients catches a planted bug, and raises no alarm without that bug', async () => {
   const bugs = SLOW_CLIENT_BUGS.filter(({ id }) => id in CAUGHT_BY).map((bug) => ({
     ...bug,
     overrides: QUICK,

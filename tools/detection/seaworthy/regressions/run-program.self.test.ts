@@ -19,7 +19,7 @@ describe('a program', () => {
     });
   });
 
-  it('is killed when it is silent for too long, or on abort', async () => {
+  it('is killed if it prints nothing for too long, or if the signal is aborted', async () => {
     expect(await run('for (;;);', 100)).toMatchObject({ type: 'quiet', exitCode: null });
     await expect(run('for (;;);', 600_000, AbortSignal.timeout(100))).rejects.toThrow(/timeout/);
   });

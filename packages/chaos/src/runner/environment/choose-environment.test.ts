@@ -10,7 +10,7 @@ import { defineSystem } from './define-system.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
 import { standIn } from './testing/stand-in.test.support.ts';
 
-describe('without an engine', () => {
+describe('without a Docker engine', () => {
   let directory: string;
   let made: Environment | undefined;
 

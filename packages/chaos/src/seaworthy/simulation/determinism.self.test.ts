@@ -36,7 +36,7 @@ async function seaworthyChaos(...args: string[]): Promise<{ code: number | null;
 }
 
 describe('a simulation', () => {
-  it('is the same to the last byte in two processes, whatever the number of workers', async () => {
+  it('is byte-for-byte identical in two processes that use different numbers of workers', async () => {
     const range = `${SEEDS[0]}..${SEEDS.at(-1)}`;
     const [one, two] = await Promise.all([
       seaworthyChaos('--seeds', range, '--json', '--workers', '1'),

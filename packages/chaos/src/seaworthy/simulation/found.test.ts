@@ -91,7 +91,7 @@ describe('a server', () => {
     expect(run.members).not.toContain(id);
   });
 
-  it('is added by a leader that its options do not name', async () => {
+  it("can be added by a leader that is not listed in the server's own options", async () => {
     const run = await ScriptedRun.start({ spares: 2 });
     await run.inject({ type: 'membership', add: [2], addLearners: [], remove: [] });
     await run.until('n2 votes', () => run.node(2).configuration?.configuration.voters.length === 2);
@@ -146,7 +146,7 @@ describe('the fault injector', () => {
     expect(run.world.exercised.elections).toBeGreaterThan(0);
   });
 
-  it('heals the links of clients too', async () => {
+  it('also heals the links to clients when it heals all faults', async () => {
     const link = { minDelayMs: 1, maxDelayMs: 1, loss: 1, duplication: 0, reordering: 0 };
     const run = await ScriptedRun.start({ link });
     const send = run.world.senderTo(run.node(1));

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { runSeeds } from './run-seeds.ts';
 
 describe('a simulation', { timeout: 400_000 }, () => {
-  it('finds nothing wrong with the system, over a few dozen seeds', async () => {
+  it('finds no violation in the store over a few dozen seeds', async () => {
     const results = await runSeeds({
       what: { first: 1, last: share(30) },
       overrides: { durationMs: 12_000 },

@@ -117,7 +117,7 @@ describe('thesis §6.3: the end of a session', () => {
     expect(machine.sessions).toBe(1);
   });
 
-  it('does not come sooner or later because a new leader’s clock is ahead or behind', async () => {
+  it("is decided by log time, which a new leader's clock can move forward but never back", async () => {
     const log = new Log()
       .add(1, 50_000, { op: 'open-session' })
       .add(1, 50_001, append('a'), mark(1, 1))

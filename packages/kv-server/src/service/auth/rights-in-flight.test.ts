@@ -317,7 +317,7 @@ describe('a member that lags', () => {
 });
 
 describe('access control that is turned on while a password is checked', () => {
-  it('opens no session for a wrong password', async () => {
+  it('does not let a wrong password open a session', async () => {
     const { clock, machine, service, change, send, replies } = await setUp();
     await change({ do: 'disable' });
     const opened = send({ op: 'open-session' }, withPassword('ann', 'wrong password'));

@@ -48,7 +48,7 @@ describe('an ordinary run', () => {
 });
 
 describe('election-safety', () => {
-  it('is violated by two leaders of a term', () => {
+  it('is violated by two leaders in the same term', () => {
     expect(cluster.lead('n1', { term: 1, log: [1] })).toBeNull();
     expect(cluster.see('n2', { term: 1, votedFor: 'n1', role: 'leader', log: [1] })).toBe('election-safety');
   });
@@ -67,7 +67,7 @@ describe('election-safety', () => {
 });
 
 describe('vote-once', () => {
-  it('is violated by a second vote in a term, and by a vote taken back', () => {
+  it('is violated by a second vote in the same term, and by a withdrawn vote', () => {
     cluster.see('n1', { term: 1, votedFor: 'n2' });
     expect(cluster.see('n1', { votedFor: 'n3' })).toBe('vote-once');
     cluster.see('n2', { term: 1, votedFor: 'n2' });
@@ -101,7 +101,7 @@ describe('vote-once', () => {
 describe('elected-by-quorum', () => {
   const leads = { term: 1, votedFor: 'n1', role: 'leader' } as const;
 
-  it('is violated by a leader that one of three voted for', () => {
+  it('is violated by a leader that got only one vote out of three', () => {
     cluster.elect('n1', 1, ['n1']);
     cluster.elect('n3', 1, ['n2', 'n3']);
     expect(cluster.see('n1', leads)).toBe('elected-by-quorum');
@@ -184,7 +184,7 @@ describe('leader-append-only', () => {
 });
 
 describe('log-matching', () => {
-  it('is violated by logs that agree on an entry, and not on the one before', () => {
+  it('is violated by two logs that agree on an entry but differ on the previous entry', () => {
     cluster.see('n1', { term: 3, log: [1, 2, 3] });
     expect(cluster.see('n2', { term: 3, log: [1, 1, 3] })).toBe('log-matching');
   });
@@ -230,14 +230,14 @@ describe('log-terms', () => {
     expect(cluster.see('n1', { term: 3, baseTerm: 3, log: [2], ...behind })).toBe('log-terms');
   });
 
-  it('is violated by an entry of a term that the node does not know of', () => {
+  it("is violated by an entry whose term is higher than the node's current term", () => {
     expect(cluster.see('n1', { term: 1, log: [1] })).toBeNull();
     expect(cluster.see('n1', { log: [1, 2] })).toBe('log-terms');
   });
 });
 
 describe('leader-completeness', () => {
-  it('is violated by a leader that lacks what committed before', () => {
+  it('is violated by a leader that lacks an entry which was committed before its election', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2'], { term: 1, log: [1, 1], commit: 2 });
     cluster.see('n2', { term: 2, votedFor: 'n3' });
@@ -251,7 +251,7 @@ describe('leader-completeness', () => {
     expect(cluster.lead('n3', { term: 2, log: [1] })).toBe('leader-completeness');
   });
 
-  it('is violated when an old leader commits what the next one lacks', () => {
+  it('is violated when an old leader commits an entry that the next leader lacks', () => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2'], { term: 1, log: [1, 1], commit: 1 });
     cluster.see('n2', { term: 2, votedFor: 'n3' });
@@ -289,7 +289,7 @@ describe('leader-completeness', () => {
 });
 
 describe('state-machine-safety', () => {
-  it('is violated by two entries that are committed at one index', () => {
+  it('is violated when two different entries are committed at the same index', () => {
     cluster.see('n1', { term: 3, log: [1, 2], durable: 2, commit: 2, applied: 2 });
     expect(cluster.see('n2', { term: 3, log: [1, 3], durable: 2, commit: 2, applied: 2 })).toBe(
       'state-machine-safety',
@@ -329,7 +329,7 @@ describe('committed-on-quorum', () => {
     ['its own disk is all that holds it', 2, 0, 0],
     ['it counts itself before its disk has it', 1, 2, 1],
     ['a follower acknowledged before its disk had it', 2, 1, 1],
-  ])('is violated by a leader that commits when %s', (_, own, second, third) => {
+  ])('is violated by a leader that commits an entry although %s', (_, own, second, third) => {
     cluster.seeAll(ALL, {});
     cluster.reign('n1', ['n2', 'n3'], { term: 1, log });
     const other = new WatchedCluster();
@@ -423,7 +423,7 @@ describe('committed-durable', () => {
     cluster.reign('n1', ['n2', 'n3'], { term: 1, log: [1, 1, 1], commit: 3 });
   };
 
-  it('is violated by a restart that loses what was durable and committed', () => {
+  it('is violated by a restart that loses a durable, committed entry', () => {
     commit();
     expect(cluster.see('n2', { incarnation: 2, log: [1, 1], durable: 2, commit: 0, applied: 0 })).toBe(
       'committed-durable',
