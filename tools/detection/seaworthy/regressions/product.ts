@@ -263,7 +263,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: SCRIPTS,
-    test: 'is added by a leader that its options do not name',
+    test: "can be added by a leader that is not listed in the server's own options",
     failure: 'n3 catches up',
   },
   {
@@ -312,7 +312,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     what: 'a session is opened without authorisation if access control is turned on while its owner is looked up',
     edits: [{ file: `${SERVICE}/auth/access-guard.ts`, find: 'this.isOn && !wasOn', replace: 'false' }],
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
-    test: 'opens no session for a wrong password',
+    test: "does not let a wrong password open a session",
     failure: "expected [ 'ok' ]",
   },
 ];
