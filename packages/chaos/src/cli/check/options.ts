@@ -10,7 +10,7 @@ export interface CheckCommandOptions
   readonly model: string;
   readonly consistency?: string;
   readonly delivery?: string;
-  /** The initial value of registers and keys. `"0"` in quotes is a string. Default: empty. */
+  /** The initial value of registers and keys. `"0"` in quotes is a string. By default they have no value. */
   readonly initial?: string;
   /** Where to write a picture of the history. */
   readonly html?: string;

@@ -2,7 +2,8 @@ import { ChaosError } from '../../errors.ts';
 import { MixedUpAnswers } from './mixed-up-answers.ts';
 
 /**
- * How long a program may go without any answer. A cluster that is slow to start gets the same time to elect a leader.
+ * How long the runner waits for the first answer from any program of the run. A cluster that is slow to start gets the
+ * same time to elect a leader.
  */
 const FIRST_ANSWER_MS = 30_000;
 /** A program is broken if it crashes this many times on one function without ever answering it. */

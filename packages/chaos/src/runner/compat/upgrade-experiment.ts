@@ -11,7 +11,7 @@ interface RenamedFields {
   readonly leaderTimeoutMs?: number;
 }
 
-/** Returns the experiment with the values of its deprecated fields moved to the fields that have replaced them. */
+/** Returns the experiment with the values of its deprecated fields copied to the fields that have replaced them. */
 export function upgradeExperiment<Experiment extends RenamedFields>(experiment: Experiment): Experiment {
   if (experiment.besides === undefined && experiment.leaderTimeoutMs === undefined) return experiment;
   const { startTimeoutMs, leaderTimeoutMs = startTimeoutMs } = experiment;

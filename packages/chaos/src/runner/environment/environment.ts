@@ -183,10 +183,7 @@ export interface NodePool {
   peerAddress(node: string): string;
 }
 
-/**
- * A feature that must exist before the nodes start, and that an environment therefore sets up in advance if a planned
- * fault needs it.
- */
+/** A feature that must exist before the nodes start. An environment sets it up only if a planned fault needs it. */
 export type Facility = 'disk' | 'cpu' | 'clock' | 'clients';
 
 /** A facility that a node's program can notice even while no fault uses it. */

@@ -39,8 +39,8 @@ export const EFFECTS = [
 export type Effect = (typeof EFFECTS)[number];
 
 /**
- * The largest part of the cluster that a fault may take down at once. `node` and `minority` include the node that the
- * plan names as `target`.
+ * The largest part of the cluster that a fault may make unavailable at once. `node` and `minority` include the node
+ * that the plan names as `target`.
  */
 export type Reach = 'leader' | 'node' | 'minority' | 'role' | 'majority' | 'all';
 

@@ -133,7 +133,10 @@ export interface FaultStep {
 
 /** The observations of the built-in faults on which the verdict depends. */
 export interface FaultFindings {
-  /** `goesPast`: the nodes' traffic bypassed the cut. `noTraffic`: the nodes sent no traffic. */
+  /**
+   * `goesPast`: the cut did not stop the nodes' traffic. `noTraffic`: the nodes sent nothing over any link, in which
+   * case `goesPast` is set too.
+   */
   readonly goesPast?: boolean;
   readonly noTraffic?: boolean;
   /** The intact links fell silent too. */

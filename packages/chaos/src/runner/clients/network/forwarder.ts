@@ -60,8 +60,8 @@ export class Forwarder {
   }
 
   /**
-   * Probes the target now if its node has stopped or has been refusing connections. Afterwards the forwarder listens
-   * only if the node is listening.
+   * Probes the target now if its node has stopped or has been refusing connections. Afterwards the forwarder listens if
+   * and only if the node is listening.
    */
   async follow(change?: NodeChange): Promise<void> {
     if (change === 'stopped' && this.#target.isRelay === true) this.#outage ??= new AbortController();

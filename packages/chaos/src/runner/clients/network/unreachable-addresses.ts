@@ -2,7 +2,10 @@ import { ChaosError } from '../../../errors.ts';
 
 /** A server outside the run may need a moment to come up. */
 const PATIENCE_MS = 3000;
-/** The longer wait when no error names the address, since the cluster may just be slow to start. */
+/**
+ * The longer wait that applies when only timing links the failures to the address, since the cluster may just be slow
+ * to start.
+ */
 const START_MS = 10_000;
 const LEAST_FAILURES = 3;
 

@@ -61,7 +61,8 @@ export class ContainerExits {
    * The log excerpt to quote for an exit at `epochMs`. The exit may be that of the container or of a server inside it.
    */
   async takeLog(epochMs = Date.now()): Promise<readonly string[]> {
-    // An exit may be noticed after a later exit. Its excerpt is then taken from the start of the container's output.
+    // An exit may be noticed after a later exit. Its excerpt is then taken from the output since the runner last
+    // started the container.
     const sinceMs = this.#quotedMs <= epochMs ? this.#quotedMs : this.#begunMs;
     this.#quotedMs = Math.max(this.#quotedMs, epochMs);
     return await readContainerLog(this.#container, sinceMs, epochMs);
