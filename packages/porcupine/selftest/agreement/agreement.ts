@@ -21,7 +21,7 @@ export class Tally {
   inferences = 0;
   /** The number of verdicts for each way of running the checker. */
   readonly ways = new Map<string, number>();
-  /** The number of valid and invalid partitions that each method decided. */
+  /** The number of valid and invalid partitions that each method decided. Only the way `as it comes` is counted. */
   readonly methods = new Map<string, { valid: number; invalid: number }>();
 }
 

@@ -44,7 +44,7 @@ function drawSmall(rng: Rng): Shape {
   };
 }
 
-/** The shape of a history that has more operations than a 32-bit mask can hold, and few wrong results. */
+/** The shape of a history that usually has more operations than a 32-bit mask can hold, and few wrong results. */
 function drawLong(rng: Rng): Shape {
   return {
     ...drawHabits(rng),

@@ -102,7 +102,7 @@ function clock(): () => number {
 }
 
 /**
- * Wraps the model's states in objects. Most of these objects have the same hash, so only `equal` can distinguish them.
+ * Wraps the model's states in objects. All of these objects have the same hash, so only `equal` can distinguish them.
  */
 function boxed<S, I, O>(model: Model<S, I, O>): Model<{ readonly state: S }, I, O> {
   const isSame = model.equal?.bind(model) ?? Object.is;

@@ -19,8 +19,8 @@ export interface Alternative<I, O> extends Ordered<I, O> {
 }
 
 /**
- * For each operation of an explanation, searches for an order that would be legal if that operation's outcome were
- * unknown. The orders cover the history up to the return of the culprit.
+ * For each of the last `MOST` operations of an explanation, searches for an order that would be legal if that
+ * operation's outcome were unknown. The orders cover the history up to the return of the culprit.
  */
 export function findAlternatives<S, I, O>(
   model: Model<S, I, O>,

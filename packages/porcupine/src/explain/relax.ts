@@ -72,8 +72,8 @@ function leapsOf<S, I, O>(
     if (landing === undefined) growing.push(operation);
     else group(landings, abstraction.collapse(landing), operation);
   }
-  // A milestone is a state that takes several operations to build up, such as a series of appends. Only the last of
-  // those operations is checked, and the earlier operations are assumed to be possible.
+  // A milestone is a state that growing operations, such as appends, may build up. Only the last of those operations is
+  // checked, and any earlier operations are assumed to be possible.
   const growths = new Map<S, Operation<I, O>[]>();
   for (const milestone of abstraction.milestones) {
     for (const operation of growing) {

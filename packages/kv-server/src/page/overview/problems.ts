@@ -18,7 +18,7 @@ export interface Problem {
   readonly concernsMembers?: boolean;
 }
 
-/** A node counts as far behind at this many entries, as in `seaworthy doctor`. */
+/** A node counts as far behind if it lags by more than this many entries, as in `seaworthy doctor`. */
 const FAR_BEHIND = 10_000;
 const TONES = ['bad', 'warn', 'info'];
 

@@ -75,7 +75,10 @@ interface Item {
   dequeue: QueueOperation | undefined;
 }
 
-/** An item whose enqueue has an unknown outcome can be left out if no dequeue returned it. */
+/**
+ * An item whose enqueue has an unknown outcome can be left out if no dequeue returned it, because no item that was
+ * dequeued came after it.
+ */
 function isThere({ enqueue, dequeue }: Item): boolean {
   return !isOptional(enqueue) || dequeue !== undefined;
 }

@@ -36,7 +36,9 @@ export function parseValue(text: string): Value {
   return isNumber(text) ? Number(text) : text;
 }
 
-/** Formats a value so that {@link parseValue} reads it back. */
+/**
+ * Formats a value as it must be typed on a command line for {@link parseValue}, with quotes for the shell if needed.
+ */
 export function typeValue(value: Value): string {
   if (typeof value === 'number') return String(value);
   return isNumber(value) || !/^[\w:./-]+$/.test(value) ? `'${JSON.stringify(value)}'` : value;
