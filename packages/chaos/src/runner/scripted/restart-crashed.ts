@@ -36,7 +36,7 @@ export async function restartCrashed(
     // Restart the silent nodes whose processes cannot be listed. That is harmless, because a restart does nothing to a
     // running node.
     const unlisted = open.filter(({ id }, at) => counts[at] === undefined && isSilent(id));
-    // Restart all nodes together, so that the environment can start them in the order of their dependencies.
+    // Restart these nodes together, so that the environment can start them in the order of their dependencies.
     await Promise.all([...exited, ...unlisted].map(({ id }) => environment.restart(id)));
     open = open.filter(({ id }) => isSilent(id));
     for (const { id } of [...ended, ...open]) wereDown.add(id);

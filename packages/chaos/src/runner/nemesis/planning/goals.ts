@@ -127,8 +127,8 @@ function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, sta
     ...(isKnown ? each.slice(-1) : others).map((on) => ({ ...longIsolation, on })),
     { effect: 'changes-members', what: 'change of members', on: 'any node' },
     { effect: 'degrades-links', what: 'slow or lossy link', on: 'any node', isFirst: true },
-    // This goal has `isFirst` because such faults never overlap others. A node that another fault has cut off writes
-    // nothing, so a disk fault would have no effect on it.
+    // This goal has `isFirst`, because the faults of the first pass never overlap others. A node that another fault has
+    // cut off writes nothing, so a disk fault would have no effect on it.
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node', isFirst: true },
     ...thoroughGoals(nodes),
   ];

@@ -260,7 +260,10 @@ function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): Un
   }));
 }
 
-/** Takes faults in order as long as they fit into the time. Of two that differ only in length, it keeps the longer. */
+/**
+ * Takes faults in order, and skips each fault that no longer fits into the time. Of two that differ only in length, it
+ * keeps the longer.
+ */
 function choose(
   unscheduled: readonly UnscheduledFault[],
   withinMs: number,

@@ -15,13 +15,14 @@ const PATIENCE = { elected: 35, none: 20, mostMs: 60_000 };
 /** The new leader needs time to accept writes that conflict with the writes of the old leader. */
 const AFTER_FAILOVER_MS = 2000;
 /**
- * The clients of a deposed leader spend most of their time waiting for writes, so they make few stale reads. The fault
- * is therefore held for a multiple of its length.
+ * The clients of a deposed leader spend most of their time waiting for writes, so they make few stale reads. While two
+ * nodes claim to lead, the fault is therefore held for up to a multiple of its length.
  */
 const TWO_LEADERS = { lengths: 4, mostMs: 12_000 };
 /**
- * How long a new leader, and the drivers that must find it, may take for their first write. The fault is not healed
- * before that write. Until then, the new leader may still fetch data that only the old leader has, as MongoDB does.
+ * How long the fault is held so that a new leader, and the drivers that must find it, can complete their first write.
+ * Until that write, the new leader may still try to fetch data that only the old leader has, as MongoDB does. Healing
+ * the fault would let it get that data.
  */
 const FIRST_WRITE_MS = 8000;
 /**

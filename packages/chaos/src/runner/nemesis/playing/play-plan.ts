@@ -10,8 +10,8 @@ import { SystemWaits, type WaitOptions } from './system-waits.ts';
 export interface PlayerOptions extends InjectorOptions, WaitOptions {
   readonly plan: Pick<Plan, 'faults' | 'named' | 'isStored' | 'gapMs'>;
   /**
-   * How many times a required kind of fault is retried after the plan has ended, if the system refused the fault or no
-   * effect was observed. Default 0.
+   * How many times a required kind of fault is retried after the plan has ended, if the fault was refused or no effect
+   * was observed. Default 0.
    */
   readonly repeats?: number;
   /** A fault that could not end by this time is skipped. Default: there is no such time. */

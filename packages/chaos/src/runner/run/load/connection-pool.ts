@@ -67,8 +67,8 @@ export class ConnectionPool {
   }
 
   /**
-   * Whether the process cannot connect although another process is connected to the same node. This happens when the
-   * client's pool is exhausted.
+   * Whether the process cannot connect although another process is connected to the same node. This happens, for
+   * example, when the client's pool is exhausted.
    */
   isStarved(process: number): boolean {
     const node = this.nodeOf(process);

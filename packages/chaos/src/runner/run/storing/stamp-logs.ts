@@ -10,8 +10,8 @@ import type { RunFolder } from './run-folder.ts';
 /** Until a log file exists there is nothing to stamp. */
 const POLL_MS = { usual: 10, withoutLogs: 250 };
 /**
- * The minimum pause between two readings of the log sizes, per node. It bounds the cost, however many events the
- * history has.
+ * The pause between two readings of the log sizes is this time multiplied by the number of nodes. It bounds the cost,
+ * however many events the history has.
  */
 const PAUSE_NS = 500_000;
 /** The log of the client programs. */
@@ -61,7 +61,8 @@ export function stampLogs(
     timer = setTimeout(poll, pollMs).unref();
   };
   let timer = setTimeout(poll, 0).unref();
-  // Sampling at each event ensures that a line that a node logged before its answer is listed before that answer.
+  // Sample at events too, unless the last sample was too recent. A line that a node logged before its answer is then
+  // listed before that answer.
   const unsubscribe = recorder.subscribe(({ time }) => {
     if (time >= dueAt) sample(time);
   });

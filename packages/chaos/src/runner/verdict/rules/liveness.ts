@@ -94,8 +94,8 @@ function onlyRefusal({ refusals, faults }: RunView): RunView['refusals']['latest
 
 /**
  * Turns a violation into `unknown` if it rests on a guess. Suppose that some writes fail even without a fault, and that
- * the runner has only guessed that the other answers are refusals. If that guess is wrong, those writes succeeded, and
- * there was no outage.
+ * the runner has only guessed that the other answers are refusals. If that guess is wrong, the writes with these
+ * answers were accepted, and there was no outage.
  */
 export function unlessGuessed(view: RunView, result: CheckerResult | undefined): CheckerResult | undefined {
   const { refusals, service, faults } = view;
