@@ -193,7 +193,10 @@ export class DataDirectory {
     await this.#syncNames();
   }
 
-  /** The identity file is written last. If it exists, all the other files must exist too. */
+  /**
+   * The identity file is written last. If it exists, everything else that this method creates has been created, so
+   * anything that is missing later has been lost.
+   */
   async #initialise(): Promise<void> {
     const { fileSystem, identity } = this.#options;
     await this.#refuseWithoutIdentity();

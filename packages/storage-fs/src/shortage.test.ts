@@ -78,7 +78,7 @@ describe.each([
     },
   );
 
-  it('warns once, acknowledges no write during the shortage, and can still be closed', async () => {
+  it('warns once, acknowledges no write that it could not store, and can still be closed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { logStore, isSpaceLow, warnings, close } = await load(fileSystem, { clock });

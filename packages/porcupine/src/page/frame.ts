@@ -37,7 +37,7 @@ export function toSpan(frame: PlotFrame, from: number, to: number): { x: number;
   return { x, width: Math.max(right - x, 1) };
 }
 
-/** Outlines an operation that is part of a violation, or that the user has selected. */
+/** Outlines an operation that is part of a violation, or that is pinned or under the pointer. */
 export function outline({ ctx, theme, left, right }: PlotFrame, box: Box, colour: string): void {
   const from = Math.max(box.x - 2.5, left - 4);
   const to = Math.min(box.x + box.width + 2.5, right + 4);

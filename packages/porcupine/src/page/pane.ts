@@ -134,7 +134,7 @@ export abstract class Pane<T> {
   /** Returns the new position for the tooltip of a pinned item after the picture has moved. */
   protected abstract follow(shown: Shown<T>): Point;
 
-  /** Pins an item that was chosen with the keyboard, and announces it to screen readers. */
+  /** Pins an item without a click on the canvas, as keyboard users need, and announces it to screen readers. */
   protected pin(target: T, point: Point): void {
     this.#pinned = { target, point };
     this.#hovered = undefined;

@@ -19,8 +19,8 @@ export interface StreamOptions {
    */
   readonly maxStates?: number;
   /**
-   * The maximum number of operations in memory. Beyond it, the key with the most operations becomes `unknown` with the
-   * reason `memory`. Default: 1,000,000.
+   * The maximum number of operations in memory, for all keys together. Beyond it, the key that holds the most
+   * operations in memory becomes `unknown` with the reason `memory`. Default: 1,000,000.
    */
   readonly maxHeld?: number;
   /** Roughly how many operations of each key are kept for explanations. Default: 64. */

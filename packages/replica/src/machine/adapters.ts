@@ -16,7 +16,7 @@ export interface UserCommand extends Omit<ApplyContext, 'index'> {
 
 /** Presents a user's state machine, JSON or binary, as one that takes bytes. */
 export interface Adapter extends UserSnapshots {
-  /** Encodes the command into a newly allocated buffer. Throws `invalid_argument` if it cannot be encoded. */
+  /** Encodes the command as bytes that are a copy of it. Throws `invalid_argument` if it cannot be encoded. */
   encode(command: unknown): Uint8Array;
   /** The command as `apply` will get it. */
   decode(payload: Uint8Array): unknown;

@@ -142,7 +142,7 @@ export class ReplicatedMachine<
     return encodeEntry(this.kind, { type: 'open-session', isInternal, time });
   }
 
-  /** Validates a command before it enters the log, and encodes it into a newly allocated buffer. */
+  /** Validates a command before it enters the log, and returns a copy of it as bytes. */
   encodeCommand(command: unknown): Uint8Array {
     const payload = this.#adapter.encode(command);
     if (payload.length > MAX_COMMAND_BYTES)

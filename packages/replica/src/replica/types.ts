@@ -145,8 +145,8 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   /** The level of the cluster, according to the entries that this member has applied. */
   readonly level: number;
   /**
-   * Resolves with the command's result once it is committed and applied on this member. It retries automatically, and
-   * the command runs at most once.
+   * Resolves with the command's result once it is committed and applied on this member. It retries automatically, with
+   * exactly-once semantics.
    */
   propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>>;
   /** A linearizable read: calls `query` once the local copy has everything that was acknowledged before this call. */

@@ -1,8 +1,8 @@
 import type { DirectoryEntry, FileHandle, FileKind, FileLock, FileSystem, OpenMode } from './file-system.ts';
 
 /**
- * A file system whose syncs do nothing. It is used to measure what durability costs. A power failure can lose any of
- * its data.
+ * A file system whose syncs do nothing, for the option `sync: 'none'`. Comparing it with a file system that syncs shows
+ * what durability costs. A power failure can lose any of its data.
  */
 export class UnsyncedFileSystem implements FileSystem {
   readonly #inner: FileSystem;

@@ -6,7 +6,7 @@ import type { FileHandle, FileSystem } from './file-system.ts';
 /** The suffix of files and directories that are not complete yet. */
 export const TEMPORARY = '.tmp';
 
-/** The suffix of damaged files that are no longer used, but are kept for inspection. */
+/** The suffix of files that were given up after damage, but are kept for inspection. */
 export const DAMAGED = '.damaged';
 
 /** Runs `use` on an open file and closes it in any case. */
