@@ -11,8 +11,8 @@ const BUSY_MS = 100;
 
 /**
  * Slows down background work while the cluster is handling writes. On a follower, the throttle alone would not do that,
- * because it measures only the latency of the node's own clients. Yet a busy follower delays every write, because a
- * write waits for several turns of a follower's event loop.
+ * because it measures only the latency of the node's own clients. Yet every write has to wait for some follower, over
+ * several turns of that follower's event loop.
  */
 export function yieldToWrites(throttle: Scheduler, clock: Clock, lastApplied: () => number): Scheduler {
   let applied = lastApplied();

@@ -202,8 +202,8 @@ function answerInSteps(
       const end = (): void => {
         release();
         output?.reportDrop('the connection was closed: its list kept old values in memory');
-        // Destroy the response directly. If the stream failed, Hono's server would print the error between the JSON
-        // lines of the log.
+        // Destroy the response directly. If the stream failed, Hono's server would print the error between the lines of
+        // the log.
         const { outgoing } = (context.env ?? {}) as Partial<HttpBindings>;
         if (outgoing !== undefined) outgoing.destroy();
         else controller.error(new GrpcError('resourceExhausted', 'the answer was not read in time'));

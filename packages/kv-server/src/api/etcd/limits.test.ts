@@ -151,7 +151,7 @@ describe('a transaction', () => {
       expect(wrong).toThrow('duplicate key');
   });
 
-  it('is refused if its ranges return the same keys too many times', async () => {
+  it('gets an error if its ranges return the same keys too many times', async () => {
     const value = base64('x'.repeat(10_000));
     await post('kv/txn', {
       success: times(100, (at) => ({ request_put: { key: base64(`r${at}`), value } })),

@@ -198,7 +198,7 @@ export class GrpcConnection implements TrackedConnection {
     return this.#session?.takesRequests !== true && [...this.#calls].every((call) => call.isLongRunning);
   }
 
-  /** Whether a finite call is open, as opposed to a stream or a wait for a lock. */
+  /** Whether a finite call is open, as opposed to a watch or a wait for a lock. */
   get isWorking(): boolean {
     return [...this.#calls].some((call) => call.endsByItself);
   }

@@ -159,8 +159,8 @@ export class LineConnection {
   }
 
   /**
-   * Ends the connection once its requests are answered. A final line tells the client that any request it has sent
-   * since this call had no effect.
+   * Ends the connection once its requests are answered. The client may send another request just as the connection
+   * closes. A final line tells the client that this request had no effect.
    */
   close(): void {
     this.#isStopping = !this.#isClosing;

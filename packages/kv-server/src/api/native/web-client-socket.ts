@@ -46,7 +46,7 @@ export function webClientSocket(
     webSocket.on(event, (data: Buffer) => frames.passOver(CONTROL_HEADER_BYTES + data.length));
   answerPings(webSocket, pauses, scheduler);
   // Every client ignores an unsolicited pong (RFC 6455 §5.5.3), so a pong is a safe progress report. A web page cannot
-  // see pongs, so it gets an empty frame part instead.
+  // see pongs, so a client that has asked for frames in parts gets an empty part instead.
   const reportProgress = (): void =>
     takesParts ? webSocket.send(Uint8Array.of(FRAME_PART)) : webSocket.pong();
   return {

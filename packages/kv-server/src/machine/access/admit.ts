@@ -20,8 +20,8 @@ import { SENDER_LEVEL, type Sender } from './sender.ts';
 const UNCHECKED: Reply = refusal('busy', 'access control was turned on a moment ago; try again');
 
 /**
- * Checks a command of the entry at `index` against the access rules. Returns the refusal, or null if the command is
- * allowed.
+ * Checks a command of the entry at `index` against the access rules. Call it only while access control is on. Returns
+ * the refusal, or null if the command is allowed.
  */
 export function whyCommandRefused(
   state: JudgedState,

@@ -79,7 +79,10 @@ function rearranged(block: Block): void {
   if (block.deletedAt !== NONE_DELETED) block.deletedAt = null;
 }
 
-/** Compares keys by their numbers. A negative result means that the first key comes before the second. */
+/**
+ * Compares keys, which are identified by their numbers. A negative result means that the first key comes before the
+ * second.
+ */
 export interface KeyComparer {
   readonly compare: (a: KeyNumber, b: KeyNumber) => number;
   readonly compareTo: (number: KeyNumber, key: Uint8Array) => number;
