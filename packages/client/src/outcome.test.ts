@@ -118,7 +118,7 @@ describe('the outcome of a write at its deadline', () => {
     });
   });
 
-  it('is never reached if the timeout is infinite: the write waits until a server is available', async () => {
+  it('does not arise if the timeout is infinite: the write waits until a server is available', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const put = world.client({ timeoutMs: Infinity }).put('k', 'v');

@@ -52,8 +52,8 @@ export interface TypedCasResult<Value> extends Omit<CasResult, 'current'> {
 
 /**
  * A scope whose values are stored as JSON and fit a schema. Writing a value that does not fit fails with
- * `invalid_argument` before anything is sent. Reading a stored value that does not fit fails with `invalid_value`. The
- * methods are the same as those of a `Keyspace`.
+ * `invalid_argument` before anything is sent. Reading a stored value that does not fit fails with `invalid_value`. Each
+ * method corresponds to the method of the same name in `Keyspace`.
  */
 export class TypedScope<Input, Output = Input> {
   readonly #keys: UntypedScope;

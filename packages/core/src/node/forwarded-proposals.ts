@@ -67,8 +67,8 @@ export class ForwardedProposals<Result> {
   /**
    * Call this when everything up to `last` has been applied. It fails each caller that still waits for an entry up to
    * `last`. It also fails each caller that waits for an entry with a later index but an earlier term than `last`. No
-   * leader can hold such an entry, because terms never decrease along a log, and every future leader holds `last` (Raft
-   * §5.4).
+   * future leader can hold such an entry, because terms never decrease along a log, and every future leader holds
+   * `last` (Raft §5.4).
    */
   passed(last: LogPosition, bySnapshot: boolean): void {
     this.#applied = last.index;

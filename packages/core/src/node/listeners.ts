@@ -11,7 +11,9 @@ export class Listeners {
   readonly #fail: ((error: unknown) => void) | null;
   #hasReportedListener = false;
 
-  /** `fail` receives the errors that listeners throw. If `fail` is null, they are reported as warnings. */
+  /**
+   * `fail` receives the errors that listeners and callbacks throw. If `fail` is null, they are reported as warnings.
+   */
   constructor(fail: ((error: unknown) => void) | null) {
     this.#fail = fail;
   }

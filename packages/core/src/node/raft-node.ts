@@ -195,7 +195,8 @@ export class RaftNode<Result> {
 
   /**
    * Changes any number of members in one step. The change needs only a majority of the old and a majority of the new
-   * members, and new voters do not vote before they have caught up. Resolves once the requested members are in effect.
+   * members, and new voters do not vote before they have caught up. Resolves once the requested membership is
+   * committed.
    *
    * Fails with `not_leader`, `invalid_argument`, `quorum_at_risk` or `superseded`, and with `busy` while another change
    * is in progress. Fails with `outcome_unknown` if leadership was lost meanwhile, because the next leader continues a

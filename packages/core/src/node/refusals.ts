@@ -45,7 +45,7 @@ function membershipRefusal(reason: MembershipRefusal, message: string, leader: N
   }
 }
 
-/** The error for every call after the node has stopped. */
+/** The error with which a stopped node refuses proposals, reads and membership changes. */
 export function stopped(): RaftError {
   return new RaftError('stopped', 'this node has stopped');
 }

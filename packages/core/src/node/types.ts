@@ -243,9 +243,9 @@ export interface NodeOptions<Result> {
    * Whether a follower forwards proposals to the leader. Each proposal is forwarded at most once. The default is false,
    * and proposals on a follower then fail with `not_leader`.
    *
-   * A forwarded proposal fails if its answer is lost, the leader changes, or another entry takes its place in the log.
-   * The code is `not_leader` if the command certainly did not run, and `outcome_unknown` otherwise. At the latest, the
-   * proposal fails after two election timeouts without any leader.
+   * A forwarded proposal fails if its answer is lost, if the leader changes before the answer arrives, or if another
+   * entry takes its place in the log. The code is `not_leader` if the command certainly did not run, and
+   * `outcome_unknown` otherwise. At the latest, the proposal fails after two election timeouts without any leader.
    */
   readonly forwardProposals?: boolean;
   /**

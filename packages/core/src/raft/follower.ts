@@ -55,8 +55,8 @@ function contradictsCommit(state: RaftState, { previous, entries }: AppendReques
 }
 
 /**
- * Appends the entries that the log lacks. Existing entries are kept, even if the request ends before the log does (Raft
- * §5.3).
+ * Appends the entries that the log lacks. Existing entries that do not conflict with the request are kept, even if the
+ * request ends before the log does (Raft §5.3).
  */
 function store(state: RaftState, entries: readonly Entry[]): void {
   const first = entries.findIndex((entry) => !state.log.contains(entry));

@@ -5,7 +5,7 @@ import type { RaftState } from './state.ts';
 import type { NodeId } from './types.ts';
 
 /**
- * Forwards commands to the leader, exactly once: no node ever forwards them again. The commands are answered only when
+ * Forwards commands to the leader, at most once: no node ever forwards them again. The commands are answered only when
  * this node has applied them, so nothing is forwarded while this node's backlog of entries to apply is too large.
  */
 export function forwardProposal(state: RaftState, commands: readonly Uint8Array[]): void {

@@ -12,7 +12,7 @@
 //
 // A failed pre-vote begins no term, and so does not lengthen the wait. It interrupts no other node, and its late
 // answers still count. A cluster that had no majority for an hour thus elects a leader as quickly as a cluster that has
-// just lost its leader.
+// only just lost its majority.
 import type { RaftConfig } from './config.ts';
 
 /** No wait grows beyond this many election timeouts. */

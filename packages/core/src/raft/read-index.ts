@@ -50,8 +50,8 @@ function knowsCommit(state: RaftState): boolean {
 }
 
 /**
- * A single read is sent only to a majority of the voters. If it is still waiting at the next read or tick, the other
- * followers are asked too.
+ * For a single read, the leader asks only a majority of the voters for confirmation. If the read is still waiting at
+ * the next read or tick, the other followers are asked too.
  */
 function registerReads(state: RaftState, leadership: Leadership, readers: readonly Reader[]): void {
   const { reads, quickest, lease } = leadership;

@@ -44,8 +44,8 @@ export interface LogPosition {
 }
 
 /**
- * Consecutive entries of one term. The run starts at `first`, and ends just before the next run or at the end of the
- * log.
+ * Consecutive entries of one term. The run starts at `first`, and ends just before the next run. The last run ends with
+ * the last entry that the runs describe.
  */
 export interface TermRun {
   readonly first: LogIndex;

@@ -72,8 +72,8 @@ describe('openraft: late messages', () => {
     hear(cluster, 'n1', 'n2', rejected(3, 0));
     expect(peer(cluster, 'n1', 'n2')).toMatchObject({ match: 4, next: 5, state: 'replicate' });
     expect(cluster.network).toEqual([]);
-    // A plausible rejection makes the leader probe again, but not before the entries that the follower is known to
-    // hold.
+    // A plausible rejection makes the leader probe again. The probe goes no further back than the entries that the
+    // follower is known to hold.
     cluster.propose('n1', 'd');
     cluster.drop();
     hear(cluster, 'n1', 'n2', rejected(5, 0));

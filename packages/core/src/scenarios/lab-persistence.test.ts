@@ -60,7 +60,7 @@ describe('the data that real nodes keep on disk', () => {
       await cluster.crash(a);
       await cluster.crash(b);
       await commit(3);
-      // The three running nodes crash, and the two that were down restart. Later, only one of the three returns.
+      // The three running nodes crash, and the two that were down restart. At first, only one of the three returns.
       for (const member of [leader, c, d]) await cluster.crash(member);
       await cluster.restart(a);
       await cluster.restart(b);

@@ -164,7 +164,8 @@ describe('thesis §4.2.3: a server that was removed', () => {
       cluster.tick('n1');
       stabilizeWithout(cluster, 'n4');
     }
-    // No node sends anything to the removed n4 any more, but every node still receives its messages.
+    // The leader no longer sends heartbeats or entries to the removed n4, but every node still receives the messages of
+    // n4.
     let asked = 0;
     for (let count = 0; count < 100; count++) {
       for (const { id } of cluster.nodes) cluster.tick(id);
