@@ -10,7 +10,7 @@ const WARM_UP = { mix: { put: 1 }, inFlight: 256 };
 
 /**
  * Measures the shapes of a group on fresh clusters. The systems take turns in each round, so that other activity on the
- * machine affects all of them equally. Every system has its own load program, which keeps its connections open.
+ * machine affects all of them. Every system has its own load program, which keeps its connections open.
  *
  * @param starters functions that each start a cluster in a directory.
  * @param options.basicStores additional systems for the shapes of the set `basic`. If such a system fails, it is left

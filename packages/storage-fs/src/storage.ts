@@ -114,7 +114,7 @@ export interface Storage extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** How long a snapshot or note waits for a file descriptor, in milliseconds. */
+/** How long a call outside the log waits for a file descriptor, in milliseconds. */
 const PATIENCE_MS = 5000;
 
 const KIB = 1024;
@@ -136,7 +136,7 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   const clock = options.clock ?? systemClock;
   const given = options.fileSystem ?? new NodeFileSystem();
   const disk = sync === 'none' ? new UnsyncedFileSystem(given) : given;
-  // Only snapshots and notes stop waiting for a file descriptor, because their callers can retry. The log waits
+  // Calls for snapshots and notes stop waiting for a file descriptor, because their callers can retry. The log waits
   // indefinitely, since a failure of the log would stop the node.
   const fileSystem = new PatientFileSystem(disk, clock, onWarning, PATIENCE_MS);
   const ofLog = new PatientFileSystem(disk, clock, onWarning, Infinity);

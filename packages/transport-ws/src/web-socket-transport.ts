@@ -129,12 +129,13 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * Asks the node that listens at `address`, which need not be a peer and may be this node itself; see
-   * {@link PeerHooks.answer}. The question and the answer are JSON values of up to `maxQuestionBytes`. The call fails
-   * if no answer arrives within `timeoutMs`, which defaults to `handshakeTimeoutMs`.
+   * Asks the node that listens at `address`, which need not be a peer and may be this node itself; see {@link
+   * PeerHooks.answer}. The question and the answer are JSON values of up to `maxQuestionBytes`. The call fails if no
+   * answer arrives within `timeoutMs`, which defaults to `handshakeTimeoutMs`.
    *
    * Every failure is a {@link TransportError}. The code `refused` comes with the message of the node that declined to
-   * answer, and `unsupported` means that its release has no questions. Other codes are faults of the connection.
+   * answer, and `unsupported` means that its release has no questions. Any fault of the connection also makes the call
+   * fail.
    */
   async ask(
     address: string,
@@ -216,7 +217,7 @@ export class WebSocketTransport implements Transport {
 
   /**
    * Sends a snapshot. Fails with a {@link TransportError}, whose code is `refused` if the receiver declined the
-   * snapshot, and `aborted` if its source failed. Other codes are faults of the connection.
+   * snapshot, and `aborted` if its source failed. Any fault of the connection also makes the call fail.
    */
   async sendSnapshot(to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void> {
     if (this.#handler === null || this.#closed !== null) throw this.#closedError();
@@ -314,8 +315,8 @@ export class WebSocketTransport implements Transport {
   }
 
   /**
-   * The addresses at which `peer` may be, likeliest first: from the configuration, from the options, and from its own
-   * report.
+   * The addresses at which `peer` may be, likeliest first: from the configuration, from the options or `setPeer`, and
+   * from its own report.
    */
   #addressesOf(peer: NodeId): readonly string[] {
     const own = ownAddress(this.#facts.get(peer));

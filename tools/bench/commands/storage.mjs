@@ -150,7 +150,10 @@ async function concurrent(name, sync) {
   await storage.close();
 }
 
-/** Measures the slowest append, and the longest pause of the process, while a snapshot of 64 MiB is being written. */
+/**
+ * Measures the 99th percentile of the duration of appends, and the longest pause of the process, while a snapshot of 64
+ * MiB is being written.
+ */
 async function pauseOfSnapshot() {
   const storage = await open();
   await storage.logStore.load();

@@ -6,8 +6,8 @@ import { MIB } from '@seaworthy/test-support';
 const FILE_BYTES = 64 * MIB;
 
 /**
- * A preallocated file with one synchronous write in flight at a time. Data that arrive meanwhile are collected for the
- * next write.
+ * A preallocated file with one write in flight at a time. Each write syncs itself (`O_DSYNC`). Data that arrive
+ * meanwhile are collected for the next write.
  */
 export class Journal {
   #fd;

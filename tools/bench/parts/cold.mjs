@@ -31,8 +31,8 @@ export async function measureCold({ directory, etcd, rounds, coldSeconds }) {
 }
 
 /**
- * Measures 50 puts a second after the servers and the client have run at this rate for ten minutes. All systems run at
- * the same time.
+ * Measures 50 puts a second after the servers and the client have run at this rate for ten minutes. All systems warm up
+ * at the same time, and are then measured in turn.
  */
 export async function measureSteady({ directory, etcd, rounds, coldSeconds, steadySeconds }) {
   const systems = [];

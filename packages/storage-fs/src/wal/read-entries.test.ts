@@ -244,7 +244,7 @@ describe('reading entries that were damaged', () => {
     expect(tried).toBeGreaterThan(40);
   });
 
-  it('fails only if the requested range includes the damaged entry', async () => {
+  it('does not affect the reading of entries that are stored elsewhere', async () => {
     const { fileSystem, storage } = await manySegments();
     const { path, at } = placeOf(fileSystem, 59);
     fileSystem.flipBit(path, at, 0);

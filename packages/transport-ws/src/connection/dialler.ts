@@ -71,7 +71,7 @@ export class Dialler {
       try {
         handshake = new DiallerHandshake(me, to, channel, random, limits.maxHeaderBytes);
       } catch (error) {
-        // The program's `facts` function has thrown an error.
+        // The program's `facts` function has thrown an error, or has returned invalid facts.
         connection.fail(error as TransportError);
         return;
       }

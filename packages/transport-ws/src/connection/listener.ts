@@ -274,8 +274,8 @@ function door(channel: Channel, maxPayload: number, queue: Queue): Door {
 }
 
 /**
- * Limits the bytes that arrive before the handshake to the size of a header. A stranger could otherwise make `ws`
- * buffer a frame of the maximum size.
+ * Limits the bytes that may arrive until the handshake is complete. A stranger could otherwise make `ws` buffer a frame
+ * of the maximum size, although the handshake needs only small frames.
  */
 function meter(socket: Duplex, maxBytes: number, exceeded: () => void): () => void {
   let bytes = 0;

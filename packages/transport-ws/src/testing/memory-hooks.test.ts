@@ -344,7 +344,7 @@ describe('a transport in memory', () => {
     expect([a.peerFacts(B), b.peerFacts(A)]).toEqual([{}, {}]);
   });
 
-  it('accepts only strings as facts, like the real transport', async () => {
+  it('still accepts an object of strings as the facts', async () => {
     const world = new World();
     const facts = { address: 'a:1', client: 'http://a' };
     const transport = world.network.transport(A, facts);

@@ -47,7 +47,9 @@ export class MemoryLink {
     return this.#queuedBytes;
   }
 
-  /** Calls `arrive` later: never, once or twice, at random. Nothing arrives if the link is cut at that time. */
+  /**
+   * Calls `arrive` later: never, once or twice, at random. `arrive` must check whether the link is cut at that time.
+   */
   carry(bytes: number, arrive: () => void): void {
     if (this.#fate.happens(this.#conditions.lossRate)) return;
     this.#carryOnce(bytes, arrive);

@@ -25,7 +25,7 @@ export async function withBundle<Result>(
   entry: string,
   use: (program: string) => Promise<Result>,
 ): Promise<Result> {
-  // The bundle is written to this folder, so that it can resolve the packages that it imports.
+  // The bundle is written to `node_modules` of the chaos package, so that it can resolve the packages that it imports.
   const outfile = fileURLToPath(
     new URL(`../../../../packages/chaos/node_modules/.matrix-${randomUUID()}.mjs`, import.meta.url),
   );

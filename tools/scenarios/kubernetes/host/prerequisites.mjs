@@ -6,7 +6,7 @@ import { run } from '../commands.mjs';
 
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 
-/** Maps each required program to the conda-forge package that provides it. */
+/** The required conda-forge packages, each keyed by one of the programs that it provides. */
 const PACKAGE_OF = {
   'kube-apiserver': 'kubernetes-server=1.34',
   kubelet: 'kubernetes-node=1.34',
