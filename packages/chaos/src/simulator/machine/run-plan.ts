@@ -136,8 +136,8 @@ class WorkloadRun implements SimulatedLoad {
   }
 
   /**
-   * Makes sure that the events happen, and that commands follow them. Faults may have prevented an event, or all
-   * commands after it. In that case, the faults are healed and the clients continue.
+   * Faults may have prevented an event, or kept all commands after it from being applied. In that case, this heals the
+   * faults and lets the clients continue for a limited time.
    */
   async #followEvents(faults: FaultInjector): Promise<void> {
     const world = this.#world;

@@ -77,7 +77,8 @@ export class NodeAudit {
   }
 
   /**
-   * Checks that a process which has shut down on its own has left no timers, open files or surplus snapshots behind.
+   * Checks that the process has left no timers, open files, temporary files or surplus snapshots behind. The process
+   * must have been stopped gracefully, not killed.
    */
   assertNothingLeft(): void {
     const files = this.#node.disk.files();

@@ -38,8 +38,8 @@ export class ScatteredSessions {
   }
 
   /**
-   * Opens two sessions 2 ms apart and leaves them unused. Then sends a write that is timed to fall between their two
-   * expiries.
+   * Opens two sessions 2 ms apart and leaves them unused. Then sends a write that is timed to fall roughly between
+   * their two expiries.
    */
   #writeAtExpiry(): void {
     const { scheduler, plan } = this.#world;

@@ -22,8 +22,8 @@ const FRAME_BYTES =
 const SIZE_ERRORS: ReadonlySet<string> = new Set(['key_too_long', 'value_too_large', 'frame_too_large']);
 const MAX_BACKOFF_MS = 40;
 /**
- * The longest time that a client may stay idle. It may have to back off for a call, then for a connection, and then for
- * a session.
+ * The longest time that a client with an open call may stay idle. It may have to back off for a call, then for a
+ * connection, and then for a session.
  */
 const MAX_IDLE_MS = 5 * MAX_BACKOFF_MS;
 /** Deadlines are rounded up, so that calls share timers. */

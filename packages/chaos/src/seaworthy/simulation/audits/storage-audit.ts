@@ -24,8 +24,8 @@ const RETRY_MS = 1_100;
 const FAILURES = 8;
 
 /**
- * Tests copies of a stopped node's storage with invalid calls, resource shortages and damage. These cannot be injected
- * during a run, because they would stop the node.
+ * Tests copies of a stopped node's storage with invalid calls, resource shortages and damage of the kinds that would
+ * end a node during a run.
  */
 export async function auditStorage(
   copy: StorageCopy,

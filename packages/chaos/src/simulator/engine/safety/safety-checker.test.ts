@@ -445,7 +445,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { term: 2, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('allows a node that detected damage to lose a committed entry, and checks its later entries again', () => {
+  it('allows a node that detected damage to lose a committed entry, but not the entries that it still holds afterwards', () => {
     commit();
     const short = { incarnation: 2, log: [1, 1], durable: 2, commit: 0, applied: 0 };
     cluster.watch.lost('n2');

@@ -5,7 +5,7 @@ const MESSAGE = `simulate() has been blocked for ${STALLED_MS / 1_000} s. The wo
 
 /**
  * The watchdog thread's program. It sleeps while the count is even. It writes directly to the file descriptor, because
- * a worker's `stderr` passes through the main thread, which is blocked.
+ * a worker's `stderr` passes through the thread that is blocked.
  */
 const PROGRAM = `
   const { count, stalledMs, message } = require('node:worker_threads').workerData;
@@ -18,12 +18,12 @@ const PROGRAM = `
   }
 `;
 
-/** A shared counter, which is odd while a simulation is using the main thread. */
+/** A shared counter, which is odd while a simulation is using this thread. */
 let count: Int32Array | null = null;
 
 /**
- * Tells the watchdog that a simulation has started or stopped using the main thread. A loop that never yields also
- * keeps the test's timeout from firing, so only another thread can explain why the test hangs.
+ * Tells the watchdog that a simulation has started or stopped using this thread. A loop that never yields also keeps
+ * the test's timeout from firing, so only another thread can explain why the test hangs.
  */
 export function toggleWatchdog(): void {
   count ??= start();
