@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
+import { withDeadline } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 const RUNNER = new URL('../../../dist/runner/index.js', import.meta.url).href;
@@ -32,22 +33,25 @@ async function start(body: string, flags: readonly string[] = [], env: NodeJS.Pr
   return { child, closed, output: () => output };
 }
 
-it.each([[['--test']], [[]]])('a failed test exits, and its node is stopped, with the flags %j', async (flags) => {
-  const { closed, output } = await start(
-    `import { test } from 'node:test';
+it.each([[['--test']], [[]]])(
+  'a failed test exits, and its node is stopped, with the flags %j',
+  async (flags) => {
+    const { closed, output } = await start(
+      `import { test } from 'node:test';
     test('a', async () => {
       ${START}
       await system.share();
       await system.inject('pause', 'n1');
       throw new Error('it failed');
     });`,
-    flags,
-  );
-  expect(await closed).toBe(1);
-  expect(output()).toContain('it failed');
-  expect(output()).not.toContain('stays alive');
-  expect(() => process.kill(Number(/the node is (\d+)/.exec(output())?.[1]), 0)).toThrow('ESRCH');
-});
+      flags,
+    );
+    expect(await closed).toBe(1);
+    expect(output()).toContain('it failed');
+    expect(output()).not.toContain('stays alive');
+    expect(() => process.kill(Number(/the node is (\d+)/.exec(output())?.[1]), 0)).toThrow('ESRCH');
+  },
+);
 
 it('a script that waits for a signal stays alive and says so once, even if a test has started it', async () => {
   const { child, closed, output } = await start(START, [], { NODE_TEST_CONTEXT: 'child-v8' });
@@ -55,4 +59,40 @@ it('a script that waits for a signal stays alive and says so once, even if a tes
   child.kill();
   expect(await closed).toBe(7);
   expect(output().match(/stays alive.*listens for SIGTERM/g)).toHaveLength(1);
+});
+
+it('a script ends although a node keeps dialling a paused node, which gets every connection when it is resumed', async () => {
+  // n1 dials n2 again and again, and sends the number of each connection. The queue of n2 holds two connections.
+  const node = `
+    const net = require('node:net');
+    const [host, port, peer] = process.argv.slice(1);
+    const print = (socket) => socket.on('error', () => {}).on('data', (data) => console.log('got ' + data + '.'));
+    net.createServer(print).listen({ host, port: +port, backlog: 1 });
+    let count = 0;
+    const dial = () => net.connect(+peer, host, function () {
+      this.end(String(++count));
+      console.log('sent');
+    }).on('error', () => {});
+    if (peer) setInterval(dial, 50);`;
+  const { closed, output } = await start(`
+    import { setTimeout } from 'node:timers/promises';
+    process.removeAllListeners('SIGTERM');
+    const command = ({ id, host, ports, nodes }) =>
+      [process.execPath, '-e', ${JSON.stringify(node)}, host, ports.tcp, ...(id === 'n1' ? [nodes[1].ports.tcp] : [])];
+    const system = await startSystem({ system: { name: 'a', ports: { tcp: 8080 }, command }, env: 'proxies', nodes: 2 });
+    const until = async (isTrue) => { while (!(await isTrue())) await setTimeout(20); };
+    const countSent = async () => (await system.logs('n1')).split('sent').length - 1;
+    const pause = async () => {
+      await system.inject('pause', 'n2');
+      const before = await countSent();
+      await until(async () => (await countSent()) >= before + 12);
+      return Array.from({ length: 10 }, (_, at) => 'got ' + (before + 2 + at) + '.');
+    };
+    const sentInPause = await pause();
+    await system.heal();
+    await until(() => system.logs('n2').then((log) => sentInPause.every((line) => log.includes(line))));
+    await pause();
+    console.log('finished');`);
+  expect(await withDeadline('the script to end', closed, { details: output }), output()).toBe(0);
+  expect(output()).toContain('finished');
 });

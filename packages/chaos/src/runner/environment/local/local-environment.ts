@@ -249,10 +249,12 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   async pause(node: string): Promise<void> {
     await this.node(node).process.pause();
+    this.#cluster.network.setPaused?.(node, true);
   }
 
   async resume(node: string): Promise<void> {
     this.node(node).process.resume();
+    this.#cluster.network.setPaused?.(node, false);
   }
 
   async processes(node: string): Promise<ProcessCount | undefined> {

@@ -111,8 +111,14 @@ export class ProxiedNetwork implements LocalNetwork {
     };
   }
 
-  setRunning(): Promise<void> {
+  setRunning(id: string): Promise<void> {
+    // A pause ends with the node's process.
+    this.setPaused(id, false);
     return Promise.resolve();
+  }
+
+  setPaused(id: string, isPaused: boolean): void {
+    this.#proxies.setPaused(id, isPaused);
   }
 
   async listens(id: string, which: 'first port' | 'any port'): Promise<boolean> {

@@ -11,12 +11,16 @@ export interface HostPort {
 export interface Destination extends HostPort {
   /** Whether it has ever accepted a connection. */
   hasListened: boolean;
+  /** `full` means that the node is paused, and that its kernel queues no further connections for it. */
+  state: 'running' | 'paused' | 'full';
 }
 
 /** The number of bytes that a packet filter would count for a lost connection attempt. */
 const SYN_BYTES = 60;
 const STARTUP_MS = 3000;
 const REDIAL_MS = 20;
+/** On loopback, a connection attempt takes this long only if the kernel has dropped it. */
+const DROPPED_AFTER_MS = 200;
 
 /**
  * The address at which one node reaches another. The proxy is protocol-agnostic, and connects to its destination only
@@ -33,7 +37,7 @@ export class LinkProxy {
   readonly #resetsNew: () => boolean;
   readonly #server: Server;
   readonly #connections = new Set<Connection>();
-  /** Accepted while the link was cut. */
+  /** Accepted while the link was cut, or while the destination's queue was full. */
   readonly #held = new Set<Socket>();
   /** Every open socket, on either side. */
   readonly #sockets = new Set<Socket>();
@@ -63,7 +67,7 @@ export class LinkProxy {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** To be called after a channel was opened or closed. */
+  /** To be called after a channel was opened or closed, and after the destination was resumed. */
   changed(): void {
     for (const connection of this.#connections) connection.resetIfHealed();
     if (!this.#channels.forward.isOpen()) return;
@@ -112,8 +116,11 @@ export class LinkProxy {
       return;
     }
     if (this.#resetsNew()) return backward.isOpen() ? reset(dialling) : void this.#held.add(dialling);
-    const { host, port, hasListened } = this.#destination;
+    const { host, port, hasListened, state } = this.#destination;
+    if (state === 'full') return void this.#held.add(dialling);
     const dialled = this.#track(connect({ host, port, allowHalfOpen: true, noDelay: true }));
+    if (state === 'paused')
+      setTimeout(() => this.#holdIfDropped(dialling, dialled), DROPPED_AFTER_MS).unref();
     const refused = (): void => {
       if (!backward.isOpen()) this.#held.add(dialling);
       else if (hasListened || performance.now() > giveUpAtMs) reset(dialling);
@@ -129,5 +136,17 @@ export class LinkProxy {
       );
       this.#connections.add(connection);
     });
+  }
+
+  /**
+   * A pending connection attempt keeps the process alive even if its socket is unreferenced. Attempts to a paused node
+   * whose queue is full stay pending for minutes, so a script that forgets to stop its system would never end. The
+   * proxy therefore gives up such an attempt, and holds the connection until the node is resumed.
+   */
+  #holdIfDropped(dialling: Socket, dialled: Socket): void {
+    if (!dialled.connecting || this.#destination.state === 'running') return;
+    dialled.destroy();
+    this.#destination.state = 'full';
+    if (!dialling.destroyed) this.#held.add(dialling);
   }
 }

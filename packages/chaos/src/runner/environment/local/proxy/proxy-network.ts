@@ -43,7 +43,11 @@ export class ProxyNetwork {
 
   /** Adds a node, and starts proxies in both directions between it and each existing node. */
   async add(node: string, ...targets: readonly HostPort[]): Promise<void> {
-    const destinations = targets.map((target) => ({ ...target, hasListened: false }));
+    const destinations = targets.map((target): Destination => ({
+      ...target,
+      hasListened: false,
+      state: 'running',
+    }));
     for (const [other, where] of this.#destinations) {
       await this.#listen({ from: node, to: other }, where);
       await this.#listen({ from: other, to: node }, destinations);
@@ -54,6 +58,13 @@ export class ProxyNetwork {
   /** The loopback port at which `from` reaches `to`. `index` selects one of the targets that `to` was added with. */
   port(link: Link, index = 0): number {
     return (this.#proxiesOf(link)[index] as LinkProxy).port;
+  }
+
+  setPaused(node: string, isPaused: boolean): void {
+    const destinations = this.#destinations.get(node) ?? [];
+    const wasFull = destinations.some(({ state }) => state === 'full');
+    for (const destination of destinations) destination.state = isPaused ? 'paused' : 'running';
+    if (wasFull) this.#changed();
   }
 
   /** Cuts exactly these links. */
