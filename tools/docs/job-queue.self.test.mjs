@@ -28,12 +28,15 @@ describe('the simulation of the job queue', () => {
     expect(listed.names()).toEqual(Object.keys(MISTAKES).sort());
   });
 
-  it.each(rows)('reports the mistake %s as a violation of %s, and explains what is wrong', async (name, property) => {
-    const { code, output } = await run('plant.mjs', name);
-    expect(code, output).toBe(1);
-    expect(output).toMatch(new RegExp(`Found with seed \\d+ \\(${property}\\)`));
-    for (const pattern of SAYS[name]) expect(output).toMatch(pattern);
-  });
+  it.each(rows)(
+    'reports the mistake %s as a violation of %s, and explains what is wrong',
+    async (name, property) => {
+      const { code, output } = await run('plant.mjs', name);
+      expect(code, output).toBe(1);
+      expect(output).toMatch(new RegExp(`Found with seed \\d+ \\(${property}\\)`));
+      for (const pattern of SAYS[name]) expect(output).toMatch(pattern);
+    },
+  );
 
   it('finds nothing in the correct queue', async () => {
     const { code, output } = await run('test.mjs');

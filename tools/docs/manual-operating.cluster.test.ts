@@ -186,23 +186,28 @@ it.concurrent('the commands in the manual import a snapshot of etcd', async (con
   expect(await (await site.key(1, 'greeting')).json()).toMatchObject({ value: 'hello' });
 });
 
-it.concurrent('the commands in the manual turn on access control, and recover lost access', async (context) => {
-  const site = await Site.open(context);
-  const server = site.serve(1, 'seaworthy-server --node-id n1 …');
-  await site.ready(1);
-  const [block = ''] = ManualPage.read(ACCESS).section('Turn it on').blocks('sh');
-  for (const line of block.split('\n')) if (line.startsWith('seaworthy ')) await site.run(line);
-  expect((await site.key(1, 'a')).status).toBe(401);
-  await server.stop();
-  await site.run(commandOf(RECOVERY, 'seaworthy-server inspect').replace('DIR', '/data/n1'));
-  await site.run(commandOf(RECOVERY, 'seaworthy-server recover /data/n1'));
-  site.serve(1, commandOf(RECOVERY, 'seaworthy-server --node-id n1'));
-  await site.ready(1);
-  await site.run(commandOf(RECOVERY, 'seaworthy user set'));
-  await site.run(commandOf(RECOVERY, 'seaworthy access on'));
-  const headers = { authorization: `Basic ${btoa(`admin:${PASSWORD}`)}` };
-  expect([(await site.key(1, 'a')).status, (await site.key(1, 'a', { headers })).status]).toEqual([401, 404]);
-});
+it.concurrent(
+  'the commands in the manual turn on access control, and recover lost access',
+  async (context) => {
+    const site = await Site.open(context);
+    const server = site.serve(1, 'seaworthy-server --node-id n1 …');
+    await site.ready(1);
+    const [block = ''] = ManualPage.read(ACCESS).section('Turn it on').blocks('sh');
+    for (const line of block.split('\n')) if (line.startsWith('seaworthy ')) await site.run(line);
+    expect((await site.key(1, 'a')).status).toBe(401);
+    await server.stop();
+    await site.run(commandOf(RECOVERY, 'seaworthy-server inspect').replace('DIR', '/data/n1'));
+    await site.run(commandOf(RECOVERY, 'seaworthy-server recover /data/n1'));
+    site.serve(1, commandOf(RECOVERY, 'seaworthy-server --node-id n1'));
+    await site.ready(1);
+    await site.run(commandOf(RECOVERY, 'seaworthy user set'));
+    await site.run(commandOf(RECOVERY, 'seaworthy access on'));
+    const headers = { authorization: `Basic ${btoa(`admin:${PASSWORD}`)}` };
+    expect([(await site.key(1, 'a')).status, (await site.key(1, 'a', { headers })).status]).toEqual([
+      401, 404,
+    ]);
+  },
+);
 
 it.concurrent('the commands in the manual set up TLS', async (context) => {
   const site = await Site.open(context);

@@ -86,47 +86,51 @@ it('each archive has a hash of its content in its name, since Yarn caches archiv
   }
 });
 
-it.each(MANAGERS)('the packages install with $name, without a request for them to any registry', async (manager) => {
-  const { name, command, program, run } = manager;
-  const { url, asked } = await recordRequests();
-  const registry = (await sh(scratch, 'npm config get registry')).trim();
-  const [project, bin] = [join(scratch, name), join(scratch, `${name}-bin`)];
-  await cp(join(scratch, 'packed'), project, { recursive: true });
-  await mkdir(bin);
-  if (program !== null) await symlink(join(scratch, 'managers', 'node_modules', program), join(bin, command));
-  const files = {
-    'package.json': '{ "name": "application", "private": true }',
-    'main.mjs': PROGRAM,
-    '.npmrc': `@seaworthy:registry=${url}\n`,
-    ...(name === 'yarn-berry' && {
-      '.yarnrc.yml': JSON.stringify({
-        npmRegistryServer: registry,
-        npmScopes: { seaworthy: { npmRegistryServer: url } },
-        unsafeHttpWhitelist: ['127.0.0.1'],
-        enableGlobalCache: false,
-        enableTelemetry: false,
-        globalFolder: join(scratch, 'cache-berry'),
+it.each(MANAGERS)(
+  'the packages install with $name, without a request for them to any registry',
+  async (manager) => {
+    const { name, command, program, run } = manager;
+    const { url, asked } = await recordRequests();
+    const registry = (await sh(scratch, 'npm config get registry')).trim();
+    const [project, bin] = [join(scratch, name), join(scratch, `${name}-bin`)];
+    await cp(join(scratch, 'packed'), project, { recursive: true });
+    await mkdir(bin);
+    if (program !== null)
+      await symlink(join(scratch, 'managers', 'node_modules', program), join(bin, command));
+    const files = {
+      'package.json': '{ "name": "application", "private": true }',
+      'main.mjs': PROGRAM,
+      '.npmrc': `@seaworthy:registry=${url}\n`,
+      ...(name === 'yarn-berry' && {
+        '.yarnrc.yml': JSON.stringify({
+          npmRegistryServer: registry,
+          npmScopes: { seaworthy: { npmRegistryServer: url } },
+          unsafeHttpWhitelist: ['127.0.0.1'],
+          enableGlobalCache: false,
+          enableTelemetry: false,
+          globalFolder: join(scratch, 'cache-berry'),
+        }),
       }),
-    }),
-  };
-  for (const [file, text] of Object.entries(files)) await writeFile(join(project, file), text);
-  const env = {
-    PATH: [bin, process.env['PATH']].join(delimiter),
-    ...(name === 'yarn-classic' && { YARN_REGISTRY: registry, YARN_CACHE_FOLDER: join(scratch, 'cache') }),
-  };
-  const inProject = (line: string): Promise<string> => sh(project, line, env);
+    };
+    for (const [file, text] of Object.entries(files)) await writeFile(join(project, file), text);
+    const env = {
+      PATH: [bin, process.env['PATH']].join(delimiter),
+      ...(name === 'yarn-classic' && { YARN_REGISTRY: registry, YARN_CACHE_FOLDER: join(scratch, 'cache') }),
+    };
+    const inProject = (line: string): Promise<string> => sh(project, line, env);
 
-  const lines = guide.rows('package manager').flatMap(([, cell]) => codeSpans(cell));
-  await inProject(lines.find((line) => line.startsWith(`${command} `)) ?? 'false');
-  expect(asked).toEqual([]);
+    const lines = guide.rows('package manager').flatMap(([, cell]) => codeSpans(cell));
+    await inProject(lines.find((line) => line.startsWith(`${command} `)) ?? 'false');
+    expect(asked).toEqual([]);
 
-  expect(await inProject(`${command === 'yarn' ? run : ''} node main.mjs`)).toBe('hello\n');
-  await inProject(`${run} seaworthy --help && ${run} porcupine --help`);
-  await inProject(`${run} seaworthy-server certs certificates n1`);
-  await inProject(`${run} seaworthy-chaos run --env sim --seeds 1 --duration 3s`);
-  await inProject(`${run} seaworthy-chaos run --env local --nodes 1 --nemesis none --time-limit 3s`);
+    expect(await inProject(`${command === 'yarn' ? run : ''} node main.mjs`)).toBe('hello\n');
+    await inProject(`${run} seaworthy --help && ${run} porcupine --help`);
+    await inProject(`${run} seaworthy-server certs certificates n1`);
+    await inProject(`${run} seaworthy-chaos run --env sim --seeds 1 --duration 3s`);
+    await inProject(`${run} seaworthy-chaos run --env local --nodes 1 --nemesis none --time-limit 3s`);
 
-  // As a control, check that the server does receive this package manager's requests.
-  await expect(inProject(`${command} add @seaworthy/absent`)).rejects.toThrow();
-  expect([...new Set(asked)]).toEqual(['/@seaworthy/absent']);
-});
+    // As a control, check that the server does receive this package manager's requests.
+    await expect(inProject(`${command} add @seaworthy/absent`)).rejects.toThrow();
+    expect([...new Set(asked)]).toEqual(['/@seaworthy/absent']);
+  },
+);

@@ -58,9 +58,12 @@ it('the release command refuses missing notes before it builds, and warns that -
   });
 });
 
-it.each(['0.0.1', CURRENT])('the release command refuses the version %s, which is not newer than the current version', async (version) => {
-  await expect(release(['--bump', version])).rejects.toThrow(`expected a version after ${CURRENT}`);
-});
+it.each(['0.0.1', CURRENT])(
+  'the release command refuses the version %s, which is not newer than the current version',
+  async (version) => {
+    await expect(release(['--bump', version])).rejects.toThrow(`expected a version after ${CURRENT}`);
+  },
+);
 
 it('the release command stops before it writes anything if a test fails', async () => {
   await writeNotes();

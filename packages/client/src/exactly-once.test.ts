@@ -93,28 +93,31 @@ async function outcomesOf(
 }
 
 describe('under any network faults', () => {
-  it.each([true, false])('every write reports an outcome that matches what really happened (session: %s)', async (session) => {
-    const seen = { ok: 0, none: 0, unknown: 0 };
-    await fc.assert(
-      fc.asyncProperty(
-        fc.array(fates, { minLength: 1, maxLength: 40 }),
-        fc.integer({ min: 1, max: 15 }),
-        async (given, count) => {
-          const world = new World(2);
-          ordain(world, given);
-          const outcomes = await outcomesOf(world, session, count);
-          outcomes.forEach((error, n) => {
-            const times = (world.store.text('k') ?? '').split(`<${n}>`).length - 1;
-            seen[error?.outcome ?? 'ok']++;
-            if (error === undefined) expect(times).toBe(1);
-            else if (error.outcome === 'none') expect(times).toBe(0);
-            else expect(times).toBeLessThanOrEqual(1);
-          });
-        },
-      ),
-      { numRuns: 150 },
-    );
-    expect(seen.ok).toBeGreaterThan(100);
-    expect(seen.unknown).toBeGreaterThan(5);
-  });
+  it.each([true, false])(
+    'every write reports an outcome that matches what really happened (session: %s)',
+    async (session) => {
+      const seen = { ok: 0, none: 0, unknown: 0 };
+      await fc.assert(
+        fc.asyncProperty(
+          fc.array(fates, { minLength: 1, maxLength: 40 }),
+          fc.integer({ min: 1, max: 15 }),
+          async (given, count) => {
+            const world = new World(2);
+            ordain(world, given);
+            const outcomes = await outcomesOf(world, session, count);
+            outcomes.forEach((error, n) => {
+              const times = (world.store.text('k') ?? '').split(`<${n}>`).length - 1;
+              seen[error?.outcome ?? 'ok']++;
+              if (error === undefined) expect(times).toBe(1);
+              else if (error.outcome === 'none') expect(times).toBe(0);
+              else expect(times).toBeLessThanOrEqual(1);
+            });
+          },
+        ),
+        { numRuns: 150 },
+      );
+      expect(seen.ok).toBeGreaterThan(100);
+      expect(seen.unknown).toBeGreaterThan(5);
+    },
+  );
 });

@@ -105,25 +105,28 @@ describe('a disk that reports success for faulty writes', () => {
     expect(counts.get('shorter') ?? 0).toBeLessThan(20);
   });
 
-  it.each(HARMS)('never makes a repaired log underestimate how far it used to reach when the disk %s', async (_, harm) => {
-    const ends = new Set<number | undefined>();
-    for (let seed = 1; seed <= share(100); seed++) {
-      const random = new SeededRandom(seed);
-      const fileSystem = new SimulatedFileSystem();
-      // The segment is mostly empty, so that a misdirected write is likely to land beyond the end of the log.
-      const { logStore } = await load(fileSystem, { segmentBytes: 16_384 });
-      // Never harm the last write, because a disk can lose that write without a trace.
-      const moment = 1 + random.below(9);
-      for (let index = 1; index <= 10; index++) {
-        if (index === moment) harm(fileSystem, random);
-        await logStore.append(write(entry(index, 1, dataOf(index))));
+  it.each(HARMS)(
+    'never makes a repaired log underestimate how far it used to reach when the disk %s',
+    async (_, harm) => {
+      const ends = new Set<number | undefined>();
+      for (let seed = 1; seed <= share(100); seed++) {
+        const random = new SeededRandom(seed);
+        const fileSystem = new SimulatedFileSystem();
+        // The segment is mostly empty, so that a misdirected write is likely to land beyond the end of the log.
+        const { logStore } = await load(fileSystem, { segmentBytes: 16_384 });
+        // Never harm the last write, because a disk can lose that write without a trace.
+        const moment = 1 + random.below(9);
+        for (let index = 1; index <= 10; index++) {
+          if (index === moment) harm(fileSystem, random);
+          await logStore.append(write(entry(index, 1, dataOf(index))));
+        }
+        fileSystem.crash();
+        if ((await outcome(fileSystem.copy())) !== 'corrupt_log') continue;
+        ends.add((await load(fileSystem, { repair: true })).log.lost?.last?.index);
       }
-      fileSystem.crash();
-      if ((await outcome(fileSystem.copy())) !== 'corrupt_log') continue;
-      ends.add((await load(fileSystem, { repair: true })).log.lost?.last?.index);
-    }
-    expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
-  });
+      expect([...ends].filter((end) => end !== undefined)).toEqual([10]);
+    },
+  );
 
   it("cannot pass off an older segment, stored under the newest segment's name, as the end of the log", async () => {
     const fileSystem = new SimulatedFileSystem();

@@ -105,20 +105,23 @@ describe.each([
 });
 
 describe('snapshots and notes that run short of descriptors', () => {
-  it.each(['open', 'syncDirectory'] as const)('wait briefly and succeed if %s fails a few times', async (operation) => {
-    const fileSystem = new SimulatedFileSystem();
-    const clock = new VirtualClock();
-    const { snapshotStore, note, warnings } = await load(fileSystem, { clock });
-    fileSystem.fail({ operation, code: 'EMFILE', times: 5 });
-    await inTime(clock, snapshotStore.write(META, chunksOf(Buffer.from('state'))));
-    fileSystem.fail({ operation, code: 'EMFILE', times: 5 });
-    await inTime(clock, note.write(Buffer.from('note')));
-    fileSystem.crash();
-    const again = await load(fileSystem);
-    expect((await joined(again.snapshotStore.read(META))).toString()).toBe('state');
-    expect(Buffer.from((await again.note.read()) ?? '').toString()).toBe('note');
-    expect(warnings.map(({ code }) => code)).toEqual(['descriptors_low', 'descriptors_low']);
-  });
+  it.each(['open', 'syncDirectory'] as const)(
+    'wait briefly and succeed if %s fails a few times',
+    async (operation) => {
+      const fileSystem = new SimulatedFileSystem();
+      const clock = new VirtualClock();
+      const { snapshotStore, note, warnings } = await load(fileSystem, { clock });
+      fileSystem.fail({ operation, code: 'EMFILE', times: 5 });
+      await inTime(clock, snapshotStore.write(META, chunksOf(Buffer.from('state'))));
+      fileSystem.fail({ operation, code: 'EMFILE', times: 5 });
+      await inTime(clock, note.write(Buffer.from('note')));
+      fileSystem.crash();
+      const again = await load(fileSystem);
+      expect((await joined(again.snapshotStore.read(META))).toString()).toBe('state');
+      expect(Buffer.from((await again.note.read()) ?? '').toString()).toBe('note');
+      expect(warnings.map(({ code }) => code)).toEqual(['descriptors_low', 'descriptors_low']);
+    },
+  );
 
   it('fail with a retryable error after the wait, and damage nothing', async () => {
     const fileSystem = new SimulatedFileSystem();

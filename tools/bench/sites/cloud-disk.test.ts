@@ -38,23 +38,27 @@ it.each([
     limit: ['io.max', '8:0 wiops=300'],
     count: ['io.stat', '258:0 rios=0 wios=1\n8:0 rbytes=9 wbytes=9 rios=2 wios=42 dbytes=0 dios=0\n'],
   },
-] as const)('a cloud disk limits and counts the writes of a process with cgroup v$version', ({ mounts, limit, count }) => {
-  const hierarchy = findHierarchy(mounts());
-  const disk = new CloudDisk(hierarchy, '8:0', 300);
-  const groups = (): string[] => readdirSync(hierarchy.root).filter((name) => name.startsWith('seaworthy-'));
-  const file = (name: string): string => join(hierarchy.root, ...groups(), name);
-  disk.attach(1234);
-  writeFileSync(file(count[0]), count[1]);
+] as const)(
+  'a cloud disk limits and counts the writes of a process with cgroup v$version',
+  ({ mounts, limit, count }) => {
+    const hierarchy = findHierarchy(mounts());
+    const disk = new CloudDisk(hierarchy, '8:0', 300);
+    const groups = (): string[] =>
+      readdirSync(hierarchy.root).filter((name) => name.startsWith('seaworthy-'));
+    const file = (name: string): string => join(hierarchy.root, ...groups(), name);
+    disk.attach(1234);
+    writeFileSync(file(count[0]), count[1]);
 
-  expect(readFileSync(file(limit[0]), 'utf8')).toBe(limit[1]);
-  expect(readFileSync(file('cgroup.procs'), 'utf8')).toBe('1234');
-  expect(disk.writes).toBe(42);
+    expect(readFileSync(file(limit[0]), 'utf8')).toBe(limit[1]);
+    expect(readFileSync(file('cgroup.procs'), 'utf8')).toBe('1234');
+    expect(disk.writes).toBe(42);
 
-  // A real cgroup can be removed together with its files, but this ordinary folder must be emptied first.
-  for (const name of readdirSync(file(''))) rmSync(file(name));
-  disk.remove();
-  expect(groups()).toEqual([]);
-});
+    // A real cgroup can be removed together with its files, but this ordinary folder must be emptied first.
+    for (const name of readdirSync(file(''))) rmSync(file(name));
+    disk.remove();
+    expect(groups()).toEqual([]);
+  },
+);
 
 it('findHierarchy says what is missing if no controller can limit disks', () => {
   expect(() => findHierarchy(unified('cpu memory', 'cpu'))).toThrow(/blkio of cgroup v1, or io of cgroup v2/);

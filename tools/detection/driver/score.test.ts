@@ -32,10 +32,13 @@ it.each<[Run['verdict'][], boolean]>([
   [['unknown', 'unknown'], false],
   [['invalid'], false],
   [['error'], false],
-])('whether a correct system with the verdicts %j among twenty runs passes the scoring: %s', (verdicts, passes) => {
-  const runs = Array.from({ length: 20 }, (_, at) => ({ ...valid, verdict: verdicts[at] ?? 'valid' }));
-  expect(scoreAll(runs)).toMatchObject([{ passes }]);
-});
+])(
+  'whether a correct system with the verdicts %j among twenty runs passes the scoring: %s',
+  (verdicts, passes) => {
+    const runs = Array.from({ length: 20 }, (_, at) => ({ ...valid, verdict: verdicts[at] ?? 'valid' }));
+    expect(scoreAll(runs)).toMatchObject([{ passes }]);
+  },
+);
 
 it('the table shows, for each subject and each set, the median and the worst time of the runs that caught the bug', () => {
   const runs = [100, 20, 200, 40].map((seconds) => ({ ...found, seconds }));

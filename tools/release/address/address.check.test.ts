@@ -16,15 +16,18 @@ describe('the repository', () => {
     expect(findings(pages, (page) => read(page).match(command) ?? [])).toEqual([]);
   });
 
-  it.each(['docker-compose.yml', 'docker-compose.secure.yml'])('prevents %s from pulling any image', (name) => {
-    const { services } = parse(read(`docker/${name}`), { merge: true }) as {
-      services: Record<string, { image?: string; pull_policy?: string }>;
-    };
-    const policies = Object.values(services).flatMap((each) =>
-      each.image === undefined ? [] : [each.pull_policy],
-    );
-    expect(new Set(policies)).toEqual(new Set(['never']));
-  });
+  it.each(['docker-compose.yml', 'docker-compose.secure.yml'])(
+    'prevents %s from pulling any image',
+    (name) => {
+      const { services } = parse(read(`docker/${name}`), { merge: true }) as {
+        services: Record<string, { image?: string; pull_policy?: string }>;
+      };
+      const policies = Object.values(services).flatMap((each) =>
+        each.image === undefined ? [] : [each.pull_policy],
+      );
+      expect(new Set(policies)).toEqual(new Set(['never']));
+    },
+  );
 });
 
 describe('a published release', () => {

@@ -94,19 +94,22 @@ describe.each(['\n', '\r\n', '\r'])('check, with the line end %j', (end) => {
     ],
     ['pn-counter', [['add', '-3']], ['read', 'nil'], '-3', '3'],
     ['kafka', sends, ['poll', '[[:poll]]'], '[[:poll {"9" [[0 1]]}]]', '[[:poll {"9" [[0 2]]}]]'],
-  ])("judges a history of %s in both of Maelstrom's file formats", async (model, before, last, right, wrong) => {
-    const formats = [
-      (type: string, f = '', value = '') => `{:type :${type}, :process 0, :f :${f}, :value ${value}}`,
-      (type: string, f = '', value = '') => `0\t:${type}\t:${f}\t${value}`,
-    ];
-    for (const line of formats)
-      for (const [code, answer] of [right, wrong].entries()) {
-        const lines = [...before, [...last, answer]].flatMap(([f, value, result = value]) => [
-          line('invoke', f, value),
-          line('ok', f, result),
-        ]);
-        await writeFile(join(folder, 'history'), lines.join(end));
-        expect(await cli('check', join(folder, 'history'), '--model', model)).toMatchObject({ code });
-      }
-  });
+  ])(
+    "judges a history of %s in both of Maelstrom's file formats",
+    async (model, before, last, right, wrong) => {
+      const formats = [
+        (type: string, f = '', value = '') => `{:type :${type}, :process 0, :f :${f}, :value ${value}}`,
+        (type: string, f = '', value = '') => `0\t:${type}\t:${f}\t${value}`,
+      ];
+      for (const line of formats)
+        for (const [code, answer] of [right, wrong].entries()) {
+          const lines = [...before, [...last, answer]].flatMap(([f, value, result = value]) => [
+            line('invoke', f, value),
+            line('ok', f, result),
+          ]);
+          await writeFile(join(folder, 'history'), lines.join(end));
+          expect(await cli('check', join(folder, 'history'), '--model', model)).toMatchObject({ code });
+        }
+    },
+  );
 });

@@ -149,32 +149,38 @@ it.concurrent('the command exits with 1 if a run is invalid and shrinking it fai
 it.concurrent.for([
   ['a first', 2],
   ['a second', 255],
-] as const)("the command ends the test's process and its node after %s Ctrl-C", async ([, expected], context) => {
-  // A client that does not close keeps the run from ending by itself.
-  const top = `onTicket = (pid) => console.log('node', pid, 'serves'); closes = ${expected === 2};`;
-  const { process: command, ended } = await start(context, '--time-limit 1h', top);
-  await command.until('a ticket', ({ stdout }) => stdout.includes(' serves'));
-  command.child.kill('SIGINT');
-  // A signal that arrives soon after the first is ignored as a duplicate, so keep sending it.
-  if (expected === 255)
-    await until(
-      'a signal to count',
-      () => command.stdout.includes('Exiting') || !command.child.kill('SIGINT'),
-    );
-  const { code, output, calls } = await ended;
-  expect(code, output).toBe(expected);
-  expect(calls).toMatch(/exit$/);
-  const pid = Number(/node (\d+) serves/.exec(output)?.[1]);
-  await until('the node to end', () => !isAlive(pid));
-});
+] as const)(
+  "the command ends the test's process and its node after %s Ctrl-C",
+  async ([, expected], context) => {
+    // A client that does not close keeps the run from ending by itself.
+    const top = `onTicket = (pid) => console.log('node', pid, 'serves'); closes = ${expected === 2};`;
+    const { process: command, ended } = await start(context, '--time-limit 1h', top);
+    await command.until('a ticket', ({ stdout }) => stdout.includes(' serves'));
+    command.child.kill('SIGINT');
+    // A signal that arrives soon after the first is ignored as a duplicate, so keep sending it.
+    if (expected === 255)
+      await until(
+        'a signal to count',
+        () => command.stdout.includes('Exiting') || !command.child.kill('SIGINT'),
+      );
+    const { code, output, calls } = await ended;
+    expect(code, output).toBe(expected);
+    expect(calls).toMatch(/exit$/);
+    const pid = Number(/node (\d+) serves/.exec(output)?.[1]);
+    await until('the node to end', () => !isAlive(pid));
+  },
+);
 
-it.concurrent("a signal that only the command receives also reaches the test's own listener", async (context) => {
-  const top = "onTicket = () => console.log('it serves'); process.on('SIGTERM', () => note('cleaned'));";
-  const { process: command, ended } = await start(context, '--time-limit 1h', top);
-  await command.until('a ticket', ({ stdout }) => stdout.includes('it serves'));
-  command.child.kill('SIGTERM');
-  expect((await ended).calls).toBe('load cleaned verdict exit');
-});
+it.concurrent(
+  "a signal that only the command receives also reaches the test's own listener",
+  async (context) => {
+    const top = "onTicket = () => console.log('it serves'); process.on('SIGTERM', () => note('cleaned'));";
+    const { process: command, ended } = await start(context, '--time-limit 1h', top);
+    await command.until('a ticket', ({ stdout }) => stdout.includes('it serves'));
+    command.child.kill('SIGTERM');
+    expect((await ended).calls).toBe('load cleaned verdict exit');
+  },
+);
 
 function isAlive(pid: number): boolean {
   try {

@@ -3,10 +3,13 @@ import { expect, it } from 'vitest';
 import type { RunSettings } from './options.ts';
 import { testOfSettings } from './test-of-settings.ts';
 
-it.each(['postgres', 'mariadb'] as const)('the example %s runs list-append if only an isolation level is given', async (system) => {
-  const test = await testOfSettings(undefined, { system, isolation: 'read-committed' });
-  expect(test?.workload).toMatchObject({ name: 'list-append', isolation: 'read-committed' });
-});
+it.each(['postgres', 'mariadb'] as const)(
+  'the example %s runs list-append if only an isolation level is given',
+  async (system) => {
+    const test = await testOfSettings(undefined, { system, isolation: 'read-committed' });
+    expect(test?.workload).toMatchObject({ name: 'list-append', isolation: 'read-committed' });
+  },
+);
 
 it('an example runs in strict mode with its default faults, and with other faults only if --strict is given', async () => {
   const isStrict = async (flags: RunSettings): Promise<boolean> =>

@@ -62,10 +62,13 @@ describe('instants', () => {
   });
 });
 
-it.each(['', ':', 'Factory', 'GMT+5', 'JST-9', 'No/Where'])('an instant is formatted correctly with TZ=%j', (zone) => {
-  vi.stubEnv('TZ', zone);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  const instant = parseInstant('2026-03-01T11:30:00Z');
-  expect(parseInstant(toIso(instant)).equals(instant)).toBe(true);
-  expect(formatInstant(instant)).toContain('1 March 2026');
-});
+it.each(['', ':', 'Factory', 'GMT+5', 'JST-9', 'No/Where'])(
+  'an instant is formatted correctly with TZ=%j',
+  (zone) => {
+    vi.stubEnv('TZ', zone);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const instant = parseInstant('2026-03-01T11:30:00Z');
+    expect(parseInstant(toIso(instant)).equals(instant)).toBe(true);
+    expect(formatInstant(instant)).toContain('1 March 2026');
+  },
+);

@@ -35,18 +35,21 @@ describe('the keys', () => {
     for (const count of frequencies('uniform', 10)) expect(Math.abs(count / PICKS - 0.1)).toBeLessThan(0.005);
   });
 
-  it.each([1, 2, 3, 1000])('are chosen according to Zipf’s law by the zipfian distribution over %d keys', (keys) => {
-    const counts = frequencies('zipfian', keys);
-    const weights = counts.map((_, place) => (place + 1) ** -0.99);
-    const total = weights.reduce((sum, weight) => sum + weight, 0);
-    // The sampling method is exact for the first two keys, and approximate for the rest.
-    for (const place of [0, 1].filter((each) => each < keys))
-      expect(Math.abs((counts[place] as number) / PICKS - (weights[place] as number) / total)).toBeLessThan(
-        0.006,
-      );
-    const half = Math.ceil(keys / 2);
-    const share = (numbers: readonly number[]): number =>
-      numbers.slice(0, half).reduce((sum, number) => sum + number, 0);
-    expect(Math.abs(share(counts) / PICKS - share(weights) / total)).toBeLessThan(0.02);
-  });
+  it.each([1, 2, 3, 1000])(
+    'are chosen according to Zipf’s law by the zipfian distribution over %d keys',
+    (keys) => {
+      const counts = frequencies('zipfian', keys);
+      const weights = counts.map((_, place) => (place + 1) ** -0.99);
+      const total = weights.reduce((sum, weight) => sum + weight, 0);
+      // The sampling method is exact for the first two keys, and approximate for the rest.
+      for (const place of [0, 1].filter((each) => each < keys))
+        expect(Math.abs((counts[place] as number) / PICKS - (weights[place] as number) / total)).toBeLessThan(
+          0.006,
+        );
+      const half = Math.ceil(keys / 2);
+      const share = (numbers: readonly number[]): number =>
+        numbers.slice(0, half).reduce((sum, number) => sum + number, 0);
+      expect(Math.abs(share(counts) / PICKS - share(weights) / total)).toBeLessThan(0.02);
+    },
+  );
 });

@@ -37,11 +37,14 @@ function calls(place: number): string[] {
 }
 
 describe('a cluster under load', () => {
-  it.each(['put', 'append', 'cas', 'get', 'get-serializable'] as const)('handles %s operations without errors', async (kind) => {
-    const result = await run({ mix: { [kind]: 1 } });
-    expect(result).toMatchObject({ errors: {}, operations: expect.any(Number) as number });
-    expect('operations' in result && result.operations).toBeGreaterThan(20);
-  });
+  it.each(['put', 'append', 'cas', 'get', 'get-serializable'] as const)(
+    'handles %s operations without errors',
+    async (kind) => {
+      const result = await run({ mix: { [kind]: 1 } });
+      expect(result).toMatchObject({ errors: {}, operations: expect.any(Number) as number });
+      expect('operations' in result && result.operations).toBeGreaterThan(20);
+    },
+  );
 
   it('stores the keys and values that were put', async () => {
     await run({ valueBytes: 100, keyBytes: 32 });

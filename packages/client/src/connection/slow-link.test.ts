@@ -61,16 +61,19 @@ describe('a slow answer', () => {
   });
 });
 
-it.each([1, 3])('a client with a handshake of 4 s connects to a cluster of %i servers, and keeps only one connection', async (size) => {
-  const world = new World(size);
-  const connectSocket: ConnectSocket = (url, handlers) =>
-    world.network.connectSocket(url, {
-      ...handlers,
-      onMessage: (message) => void world.clock.schedule(4000, () => handlers.onMessage(message)),
-    });
-  await world.until(world.client({ connectSocket }).ready());
-  expect(world.network.open).toBe(1);
-});
+it.each([1, 3])(
+  'a client with a handshake of 4 s connects to a cluster of %i servers, and keeps only one connection',
+  async (size) => {
+    const world = new World(size);
+    const connectSocket: ConnectSocket = (url, handlers) =>
+      world.network.connectSocket(url, {
+        ...handlers,
+        onMessage: (message) => void world.clock.schedule(4000, () => handlers.onMessage(message)),
+      });
+    await world.until(world.client({ connectSocket }).ready());
+    expect(world.network.open).toBe(1);
+  },
+);
 
 it('a client lists the members even if the server takes three seconds to answer', async () => {
   const world = new World(1);

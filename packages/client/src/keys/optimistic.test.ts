@@ -81,13 +81,16 @@ describe('transactions on one key', () => {
     expect(store.runs).toBeLessThan(280);
   });
 
-  it.each(['one client', 'many clients'])('all finish although they are slow, if they come from %s', async (whose) => {
-    const store = new Counter();
-    const client = store.connect();
-    const work = (): Promise<void> => store.sleep(300);
-    await store.all(10, () => store.increment(whose === 'one client' ? client : store.connect(), work));
-    expect(store.revision).toBe(11);
-  });
+  it.each(['one client', 'many clients'])(
+    'all finish although they are slow, if they come from %s',
+    async (whose) => {
+      const store = new Counter();
+      const client = store.connect();
+      const work = (): Promise<void> => store.sleep(300);
+      await store.all(10, () => store.increment(whose === 'one client' ? client : store.connect(), work));
+      expect(store.revision).toBe(11);
+    },
+  );
 
   it.each(['hangs', 'awaits a transaction on the same key'])(
     'do not wait long for a queued function that %s',

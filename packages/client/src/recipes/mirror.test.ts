@@ -182,18 +182,21 @@ describe('a mirror', () => {
     },
   );
 
-  it.each(['close', 'signal', 'client'])('leaves nothing running after it has been ended (through: %s)', async (way) => {
-    const stop = new AbortController();
-    const { store, mirror, changes, clock } = await open({ signal: stop.signal });
-    mirror.on('change', () =>
-      way === 'close' ? mirror.close() : (way === 'signal' ? stop : store.end).abort(),
-    );
-    store.write(put('f/b', '2'));
-    store.write(put('f/b', '3'));
-    await store.deliver();
-    expect(mirror.signal.reason).toMatchObject({ code: 'closed' });
-    expect([changes.length, mirror.current, clock.timers, store.watches.size]).toEqual([1, false, 0, 0]);
-  });
+  it.each(['close', 'signal', 'client'])(
+    'leaves nothing running after it has been ended (through: %s)',
+    async (way) => {
+      const stop = new AbortController();
+      const { store, mirror, changes, clock } = await open({ signal: stop.signal });
+      mirror.on('change', () =>
+        way === 'close' ? mirror.close() : (way === 'signal' ? stop : store.end).abort(),
+      );
+      store.write(put('f/b', '2'));
+      store.write(put('f/b', '3'));
+      await store.deliver();
+      expect(mirror.signal.reason).toMatchObject({ code: 'closed' });
+      expect([changes.length, mirror.current, clock.timers, store.watches.size]).toEqual([1, false, 0, 0]);
+    },
+  );
 
   it('refuses unknown options and events', async () => {
     await expect(open({ prefx: 'f/' } as MirrorOptions)).rejects.toThrow('prefx');

@@ -120,13 +120,16 @@ describe('over real sockets', () => {
     ['no JSON', '<html>', /JSON/],
     ['an error', undefined, /404/],
     ['too much', `"${'x'.repeat(1_100_000)}"`, /1048576/],
-  ])('a server is reported as unreachable if it answers the status request with %s', async (_, body, reason) => {
-    await using listening = await listen(new FakeServer('n1'), () => body);
-    await using client = createClient({ endpoints: [listening.endpoint] });
-    const [answer] = await client.status();
-    expect(answer).toMatchObject({ reachable: false, error: { code: 'unavailable' } });
-    expect(answer?.reachable === false && answer.error.message).toMatch(reason);
-  });
+  ])(
+    'a server is reported as unreachable if it answers the status request with %s',
+    async (_, body, reason) => {
+      await using listening = await listen(new FakeServer('n1'), () => body);
+      await using client = createClient({ endpoints: [listening.endpoint] });
+      const [answer] = await client.status();
+      expect(answer).toMatchObject({ reachable: false, error: { code: 'unavailable' } });
+      expect(answer?.reachable === false && answer.error.message).toMatch(reason);
+    },
+  );
 
   it('a status request without a response ends with the deadline', async () => {
     await using silent = await listenTcp();

@@ -234,25 +234,28 @@ describe('a running node', () => {
       expect(timersInASecond()).toBe(150);
     });
 
-    it.each([0, 30, 70])('processes all ticks that are due before each input, when the leader is cut off after %i ms', async (ms) => {
-      const offsets = new Map<NodeId, Set<number>>();
-      let isWatched = false;
-      const watchSteps: NodeOptions<string>['watchSteps'] = ({ view: { id } }) => {
-        let ticks = 0;
-        offsets.set(id, new Set());
-        return (input, effects) => {
-          if (input.type === 'tick') ticks++;
-          if (isWatched && (input.type !== 'tick' || effects.length > 0))
-            offsets.get(id)?.add(Math.floor(cluster.clock.monotonicNow() / 20) - ticks);
+    it.each([0, 30, 70])(
+      'processes all ticks that are due before each input, when the leader is cut off after %i ms',
+      async (ms) => {
+        const offsets = new Map<NodeId, Set<number>>();
+        let isWatched = false;
+        const watchSteps: NodeOptions<string>['watchSteps'] = ({ view: { id } }) => {
+          let ticks = 0;
+          offsets.set(id, new Set());
+          return (input, effects) => {
+            if (input.type === 'tick') ticks++;
+            if (isWatched && (input.type !== 'tick' || effects.length > 0))
+              offsets.get(id)?.add(Math.floor(cluster.clock.monotonicNow() / 20) - ticks);
+          };
         };
-      };
-      const leader = await idle({ watchSteps });
-      isWatched = true;
-      cluster.clock.advance(300 + ms);
-      cluster.hub.cut.add(leader.id);
-      await cluster.until(() => cluster.leader !== undefined && leader.node.status().role !== 'leader');
-      expect([...offsets.values()].flatMap((seen) => [...seen])).toEqual([0, 0, 0]);
-    });
+        const leader = await idle({ watchSteps });
+        isWatched = true;
+        cluster.clock.advance(300 + ms);
+        cluster.hub.cut.add(leader.id);
+        await cluster.until(() => cluster.leader !== undefined && leader.node.status().role !== 'leader');
+        expect([...offsets.values()].flatMap((seen) => [...seen])).toEqual([0, 0, 0]);
+      },
+    );
 
     it('needs no timer under steady writes', async () => {
       const leader = await idle();
@@ -265,16 +268,19 @@ describe('a running node', () => {
       expect(clocks.map(({ fired }) => fired)).toEqual([0, 0, 0]);
     });
 
-    it.each([0, 1])('wakes at the next tick to complete a read while follower %i is silent', async (silent) => {
-      const leader = await idle();
-      const outcomes: boolean[] = [];
-      for (const cut of [[], [cluster.members.filter((member) => member !== leader)[silent] as Member]]) {
-        for (const { id } of cut) cluster.hub.cut.add(id);
-        leader.node.read(({ ok }) => outcomes.push(ok));
-        cluster.clock.advance(25);
-      }
-      expect(outcomes).toEqual([true, true]);
-    });
+    it.each([0, 1])(
+      'wakes at the next tick to complete a read while follower %i is silent',
+      async (silent) => {
+        const leader = await idle();
+        const outcomes: boolean[] = [];
+        for (const cut of [[], [cluster.members.filter((member) => member !== leader)[silent] as Member]]) {
+          for (const { id } of cut) cluster.hub.cut.add(id);
+          leader.node.read(({ ok }) => outcomes.push(ok));
+          cluster.clock.advance(25);
+        }
+        expect(outcomes).toEqual([true, true]);
+      },
+    );
 
     it('counts a stall as one tick', async () => {
       const leader = await idle();
@@ -372,28 +378,34 @@ describe('a running node', () => {
     return { leader, behind };
   }
 
-  it.each([0, 1])('asks the store for its latest snapshot only after a transfer has failed (failures: %i)', async (failures) => {
-    const { leader, behind } = await startWithFollowerBehind(5);
-    const latest = vi.spyOn(leader.snapshots, 'latest');
-    if (failures > 0)
-      vi.spyOn(leader.snapshots, 'read').mockImplementationOnce(() => {
-        throw new Error('the snapshot is damaged');
-      });
-    cluster.hub.cut.clear();
-    await cluster.until(() => behind.machine.text === leader.machine.text);
-    expect(behind.events.some(({ type }) => type === 'snapshot-installed')).toBe(true);
-    expect(latest).toHaveBeenCalledTimes(failures);
-  });
+  it.each([0, 1])(
+    'asks the store for its latest snapshot only after a transfer has failed (failures: %i)',
+    async (failures) => {
+      const { leader, behind } = await startWithFollowerBehind(5);
+      const latest = vi.spyOn(leader.snapshots, 'latest');
+      if (failures > 0)
+        vi.spyOn(leader.snapshots, 'read').mockImplementationOnce(() => {
+          throw new Error('the snapshot is damaged');
+        });
+      cluster.hub.cut.clear();
+      await cluster.until(() => behind.machine.text === leader.machine.text);
+      expect(behind.events.some(({ type }) => type === 'snapshot-installed')).toBe(true);
+      expect(latest).toHaveBeenCalledTimes(failures);
+    },
+  );
 
-  it.each([0, 2])('replaces a lost snapshot that a follower needs, with %i entries after that snapshot', async (later) => {
-    const { leader, behind } = await startWithFollowerBehind(1_000);
-    await leader.node.takeSnapshot();
-    for (let count = 0; count < later; count++) await cluster.propose(leader, 'later,');
-    await leader.snapshots.prune(0);
-    cluster.hub.cut.clear();
-    await cluster.until(() => behind.machine.text === leader.machine.text);
-    expect(leader.events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(2);
-  });
+  it.each([0, 2])(
+    'replaces a lost snapshot that a follower needs, with %i entries after that snapshot',
+    async (later) => {
+      const { leader, behind } = await startWithFollowerBehind(1_000);
+      await leader.node.takeSnapshot();
+      for (let count = 0; count < later; count++) await cluster.propose(leader, 'later,');
+      await leader.snapshots.prune(0);
+      cluster.hub.cut.clear();
+      await cluster.until(() => behind.machine.text === leader.machine.text);
+      expect(leader.events.filter(({ type }) => type === 'snapshot-taken')).toHaveLength(2);
+    },
+  );
 
   it('replaces a lost snapshot when takeSnapshot is called, even if nothing was applied since that snapshot', async () => {
     cluster = await new Cluster(1, { snapshotEveryEntries: 1_000, keepEntries: 2 }).start();
@@ -560,10 +572,15 @@ describe('starting a node', () => {
     });
   });
 
-  it.each([0, 2 ** 31, Infinity, Number.NaN])('refuses a duration that timers do not support: %s', async (ms) => {
-    for (const times of [{ heartbeatMs: ms }, { electionTimeoutMs: ms }])
-      await expect(startNode({ ...options(), ...times })).rejects.toMatchObject({ code: 'invalid_argument' });
-  });
+  it.each([0, 2 ** 31, Infinity, Number.NaN])(
+    'refuses a duration that timers do not support: %s',
+    async (ms) => {
+      for (const times of [{ heartbeatMs: ms }, { electionTimeoutMs: ms }])
+        await expect(startNode({ ...options(), ...times })).rejects.toMatchObject({
+          code: 'invalid_argument',
+        });
+    },
+  );
 
   it('refuses a log whose snapshot is missing', async () => {
     const logStore = new MemoryLogStore();

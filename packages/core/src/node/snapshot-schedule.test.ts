@@ -17,11 +17,14 @@ describe('the next snapshot', () => {
     [10, 80],
     [20, 128],
     [300, 300],
-  ])('is due, after a snapshot of %d MiB, once %d MiB of commands have been applied', async (snapshotMib, expected) => {
-    const schedule = new SnapshotSchedule({ random });
-    for await (const chunk of schedule.measure(snapshotOf(snapshotMib))) expect(chunk).toBe(MIB);
-    let entries = 0;
-    while (!schedule.isDue(entries)) schedule.applied({ ...commandAt(++entries, 1), data: MIB });
-    expect(entries).toBe(expected);
-  });
+  ])(
+    'is due, after a snapshot of %d MiB, once %d MiB of commands have been applied',
+    async (snapshotMib, expected) => {
+      const schedule = new SnapshotSchedule({ random });
+      for await (const chunk of schedule.measure(snapshotOf(snapshotMib))) expect(chunk).toBe(MIB);
+      let entries = 0;
+      while (!schedule.isDue(entries)) schedule.applied({ ...commandAt(++entries, 1), data: MIB });
+      expect(entries).toBe(expected);
+    },
+  );
 });

@@ -57,16 +57,19 @@ const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
 describe('whatever messages a node receives', () => {
   const seen = new Map<string, number>();
 
-  it.each(Object.keys(SCENES))('the node does not throw, and keeps its committed entries (initial state: %s)', (scene) => {
-    fc.assert(
-      fc.property(fc.array(act, { maxLength: 80, size: 'max' }), (acts) => {
-        const nonsense = new Nonsense(SCENES[scene] as () => ScriptedCluster);
-        for (const one of acts) nonsense.do(one);
-        for (const [what, times] of nonsense.seen) seen.set(what, (seen.get(what) ?? 0) + times);
-      }),
-      { numRuns: RUNS, seed: 20_261_121 },
-    );
-  });
+  it.each(Object.keys(SCENES))(
+    'the node does not throw, and keeps its committed entries (initial state: %s)',
+    (scene) => {
+      fc.assert(
+        fc.property(fc.array(act, { maxLength: 80, size: 'max' }), (acts) => {
+          const nonsense = new Nonsense(SCENES[scene] as () => ScriptedCluster);
+          for (const one of acts) nonsense.do(one);
+          for (const [what, times] of nonsense.seen) seen.set(what, (seen.get(what) ?? 0) + times);
+        }),
+        { numRuns: RUNS, seed: 20_261_121 },
+      );
+    },
+  );
 
   it('the node acts on some messages and ignores others, so the runs above cover both cases', () => {
     const met = [

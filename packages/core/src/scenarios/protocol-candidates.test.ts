@@ -12,11 +12,14 @@ describe('a candidate', () => {
     commit: 0,
     round: 0,
   } as const;
-  it.each([1, 2])('becomes a follower when it hears from a leader of its own term or a newer term (term %i)', (term) => {
-    const cluster = withN1As('candidate');
-    hearRaw(cluster, 'n1', 'n2', { ...APPEND, term });
-    expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term, leader: 'n2' });
-  });
+  it.each([1, 2])(
+    'becomes a follower when it hears from a leader of its own term or a newer term (term %i)',
+    (term) => {
+      const cluster = withN1As('candidate');
+      hearRaw(cluster, 'n1', 'n2', { ...APPEND, term });
+      expect(cluster.node('n1').view).toMatchObject({ role: 'follower', term, leader: 'n2' });
+    },
+  );
 
   it.each(['heartbeat-request', 'append-request'] as const)(
     'that missed the election of another node in its term becomes a follower after a single %s',
@@ -138,19 +141,22 @@ describe('a leader', () => {
     { type: 'append-request', term: 3, previous: { index: 9, term: 2 }, entries: [], commit: 0, round: 0 },
     { type: 'heartbeat-request', term: 3, commit: 0, round: 0 },
   ];
-  it.each(ROLES)('or any other node becomes a follower on seeing a newer term, keeps its log, and may vote again (role: %s)', (role) => {
-    for (const message of NEWER) {
-      const cluster = withN1As(role);
-      const { last } = cluster.node('n1').view;
-      hearRaw(cluster, 'n1', 'n2', message);
-      const isVote = message.type === 'vote-request';
-      expect(cluster.node('n1').view).toMatchObject({
-        role: 'follower',
-        term: 3,
-        last,
-        leader: isVote ? null : 'n2',
-        votedFor: isVote ? 'n2' : null,
-      });
-    }
-  });
+  it.each(ROLES)(
+    'or any other node becomes a follower on seeing a newer term, keeps its log, and may vote again (role: %s)',
+    (role) => {
+      for (const message of NEWER) {
+        const cluster = withN1As(role);
+        const { last } = cluster.node('n1').view;
+        hearRaw(cluster, 'n1', 'n2', message);
+        const isVote = message.type === 'vote-request';
+        expect(cluster.node('n1').view).toMatchObject({
+          role: 'follower',
+          term: 3,
+          last,
+          leader: isVote ? null : 'n2',
+          votedFor: isVote ? 'n2' : null,
+        });
+      }
+    },
+  );
 });

@@ -158,27 +158,30 @@ describe('a leadership transfer', () => {
   it.each([
     ['removed', '-n2'],
     ['made a learner', '~n2'],
-  ])('is refused if its target is being %s, and such a membership change is refused during a transfer', (_, word) => {
-    const cluster = ledByN1();
-    transfer(cluster, 'n2');
-    cluster.drop();
-    expect(only(change(cluster, 'n1', word), 'membership-refused')).toMatchObject([
-      { reason: 'in_progress' },
-    ]);
-    cluster.tick('n1', 5);
-    cluster.stabilize();
-    cluster.tick('n1', 5);
-    cluster.stabilize();
-    expect(cluster.node('n1').view).toMatchObject({ role: 'leader', transferTo: null });
-    change(cluster, 'n1', word);
-    cluster.drop();
-    // The joint configuration is in effect. n2 is only an outgoing voter, and may no longer become the leader.
-    expect(cluster.node('n1').view.configuration).toMatchObject({
-      voters: ['n1', 'n3'],
-      outgoing: ['n1', 'n2', 'n3'],
-    });
-    expect(transfer(cluster, 'n2')).toEqual([{ type: 'transfer-ended' }]);
-  });
+  ])(
+    'is refused if its target is being %s, and such a membership change is refused during a transfer',
+    (_, word) => {
+      const cluster = ledByN1();
+      transfer(cluster, 'n2');
+      cluster.drop();
+      expect(only(change(cluster, 'n1', word), 'membership-refused')).toMatchObject([
+        { reason: 'in_progress' },
+      ]);
+      cluster.tick('n1', 5);
+      cluster.stabilize();
+      cluster.tick('n1', 5);
+      cluster.stabilize();
+      expect(cluster.node('n1').view).toMatchObject({ role: 'leader', transferTo: null });
+      change(cluster, 'n1', word);
+      cluster.drop();
+      // The joint configuration is in effect. n2 is only an outgoing voter, and may no longer become the leader.
+      expect(cluster.node('n1').view.configuration).toMatchObject({
+        voters: ['n1', 'n3'],
+        outgoing: ['n1', 'n2', 'n3'],
+      });
+      expect(transfer(cluster, 'n2')).toEqual([{ type: 'transfer-ended' }]);
+    },
+  );
 
   it('in progress pauses a membership change that is waiting for a new voter, and the next leader completes the change', () => {
     const cluster = ledByN1({ spares: 1 });

@@ -14,24 +14,27 @@ describe('a vote', () => {
     ['n2', 'n3', false],
     ['n1', 'n2', false],
   ];
-  it.each(VOTES)('goes to only one candidate per term (earlier vote: %s, candidate: %s, granted: %s)', (votedFor, candidate, granted) => {
-    const disk = diskOf([], 1, votedFor === undefined ? {} : { votedFor });
-    const cluster = withN1As('follower', { disks: { n1: disk } });
-    const effects = hearRaw(cluster, 'n1', candidate, {
-      type: 'vote-request',
-      term: 1,
-      last: at(0, 0),
-      transfer: false,
-    });
-    expect(sentIn(effects, 'vote-response')).toEqual([
-      { to: candidate, message: { type: 'vote-response', term: 1, granted } },
-    ]);
-    expect(cluster.node('n1').view.votedFor).toBe(granted ? candidate : (votedFor ?? null));
-    // A new vote is stored before it is sent. A vote that was already given needs no second write.
-    const writes = only(effects, 'persist').map(({ sequence }) => sequence);
-    expect(writes).toHaveLength(granted && votedFor === undefined ? 1 : 0);
-    expect(only(effects, 'send').map(({ after }) => after)).toEqual([writes[0] ?? 0]);
-  });
+  it.each(VOTES)(
+    'goes to only one candidate per term (earlier vote: %s, candidate: %s, granted: %s)',
+    (votedFor, candidate, granted) => {
+      const disk = diskOf([], 1, votedFor === undefined ? {} : { votedFor });
+      const cluster = withN1As('follower', { disks: { n1: disk } });
+      const effects = hearRaw(cluster, 'n1', candidate, {
+        type: 'vote-request',
+        term: 1,
+        last: at(0, 0),
+        transfer: false,
+      });
+      expect(sentIn(effects, 'vote-response')).toEqual([
+        { to: candidate, message: { type: 'vote-response', term: 1, granted } },
+      ]);
+      expect(cluster.node('n1').view.votedFor).toBe(granted ? candidate : (votedFor ?? null));
+      // A new vote is stored before it is sent. A vote that was already given needs no second write.
+      const writes = only(effects, 'persist').map(({ sequence }) => sequence);
+      expect(writes).toHaveLength(granted && votedFor === undefined ? 1 : 0);
+      expect(only(effects, 'send').map(({ after }) => after)).toEqual([writes[0] ?? 0]);
+    },
+  );
 
   it("is requested from every member with the candidate's last log position, once the candidate's term and own vote are durable", () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([1, 2, 2], 2) } });
@@ -99,14 +102,22 @@ describe('a vote', () => {
     [1, 3, true],
     [3, 3, true],
   ];
-  it.each(['pre-vote-request', 'vote-request'] as const)("is granted only if the candidate's log is at least as up to date as the voter's (%s)", (type) => {
-    for (const [index, term, granted] of LASTS) {
-      const cluster = withN1As('follower', { disks: { n1: diskOf([2, 2], 3) } });
-      const effects = hearRaw(cluster, 'n1', 'n2', { type, term: 4, last: at(index, term), transfer: false });
-      const answers = only(effects, 'send').map(({ message }) => message);
-      expect(answers, `${term}/${index}`).toMatchObject([{ granted }]);
-    }
-  });
+  it.each(['pre-vote-request', 'vote-request'] as const)(
+    "is granted only if the candidate's log is at least as up to date as the voter's (%s)",
+    (type) => {
+      for (const [index, term, granted] of LASTS) {
+        const cluster = withN1As('follower', { disks: { n1: diskOf([2, 2], 3) } });
+        const effects = hearRaw(cluster, 'n1', 'n2', {
+          type,
+          term: 4,
+          last: at(index, term),
+          transfer: false,
+        });
+        const answers = only(effects, 'send').map(({ message }) => message);
+        expect(answers, `${term}/${index}`).toMatchObject([{ granted }]);
+      }
+    },
+  );
 
   it("that is refused because of the candidate's log still makes the voter adopt the newer term", () => {
     const cluster = withN1As('follower', { disks: { n1: diskOf([2, 2], 3) } });

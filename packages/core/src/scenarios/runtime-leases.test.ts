@@ -161,31 +161,34 @@ describe('leases', () => {
     { heartbeatMs: 9, electionTimeoutMs: 45 },
     { heartbeatMs: 14, electionTimeoutMs: 70 },
     { heartbeatMs: 52, electionTimeoutMs: 260 },
-  ])('expire in time if timers work in whole milliseconds, with heartbeats every $heartbeatMs ms', async (times) => {
-    const margins: number[] = [];
-    for (let seed = 1; seed <= 12; seed++) {
-      const [leader, followers] = await begun({
-        seed,
-        stepMs: 1,
-        node: { ...times, leases: { maxClockDrift: 0 } },
-        clock: (real, id) => new WholeClock(real, id === 'n1' ? BUSY : QUIET),
-      });
-      // Varies how long ago the last heartbeat was answered when the leader is cut off.
-      await cluster.run(7 * seed);
-      // One follower campaigns every five milliseconds, which gives the other follower time to vote. It is thus elected
-      // as early as possible, whereas a random election timeout would make it wait longer. The follower with the longer
-      // log is chosen, because if one follower happened to lead for a moment, only that follower can win.
-      const lastOf = ({ node }: Server): number => node?.status().last ?? 0;
-      const eager = (): Server =>
-        followers.reduce((best, other) => (lastOf(other) > lastOf(best) ? other : best));
-      let passedMs = seed;
-      const eachMs = (): void => void (passedMs++ % 5 === 0 && eager().node?.campaign());
-      margins.push(await marginOf(leader, followers, eachMs));
-      cluster.verify();
-      if (seed < 12) await cluster.stop();
-    }
-    expect(Math.min(...margins)).toBeGreaterThan(0);
-  });
+  ])(
+    'expire in time if timers work in whole milliseconds, with heartbeats every $heartbeatMs ms',
+    async (times) => {
+      const margins: number[] = [];
+      for (let seed = 1; seed <= 12; seed++) {
+        const [leader, followers] = await begun({
+          seed,
+          stepMs: 1,
+          node: { ...times, leases: { maxClockDrift: 0 } },
+          clock: (real, id) => new WholeClock(real, id === 'n1' ? BUSY : QUIET),
+        });
+        // Varies how long ago the last heartbeat was answered when the leader is cut off.
+        await cluster.run(7 * seed);
+        // One follower campaigns every five milliseconds, which gives the other follower time to vote. It is thus elected
+        // as early as possible, whereas a random election timeout would make it wait longer. The follower with the longer
+        // log is chosen, because if one follower happened to lead for a moment, only that follower can win.
+        const lastOf = ({ node }: Server): number => node?.status().last ?? 0;
+        const eager = (): Server =>
+          followers.reduce((best, other) => (lastOf(other) > lastOf(best) ? other : best));
+        let passedMs = seed;
+        const eachMs = (): void => void (passedMs++ % 5 === 0 && eager().node?.campaign());
+        margins.push(await marginOf(leader, followers, eachMs));
+        cluster.verify();
+        if (seed < 12) await cluster.stop();
+      }
+      expect(Math.min(...margins)).toBeGreaterThan(0);
+    },
+  );
 
   it('expire before another leader acknowledges anything, even if the followers restart at once', async () => {
     for (let seed = 1; seed <= 6; seed++) {

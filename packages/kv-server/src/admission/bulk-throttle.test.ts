@@ -101,14 +101,17 @@ describe('bulk work', () => {
 it.each([
   [2, 8, true],
   [8, 2, false],
-])('a connection that is alternately busy for %i ms and idle for %i ms counts as light: %s', (busyMs, idleMs, isLight) => {
-  const credit = new ClientCredit();
-  for (let now = 0; now < 1_000; now += busyMs + idleMs) {
-    credit.setOccupied(true, now);
-    credit.setOccupied(false, now + busyMs);
-  }
-  expect(credit.isLight).toBe(isLight);
-});
+])(
+  'a connection that is alternately busy for %i ms and idle for %i ms counts as light: %s',
+  (busyMs, idleMs, isLight) => {
+    const credit = new ClientCredit();
+    for (let now = 0; now < 1_000; now += busyMs + idleMs) {
+      credit.setOccupied(true, now);
+      credit.setOccupied(false, now + busyMs);
+    }
+    expect(credit.isLight).toBe(isLight);
+  },
+);
 
 it('a light connection stays light after a slow answer, but not if it stays busy without a pause', () => {
   const credit = new ClientCredit();

@@ -47,10 +47,13 @@ describe('the memory budget of a node', () => {
     expect(buffersFor(2048 * MIB)).toEqual({ maxRequestMemoryBytes: 64 * MIB, maxLogMemoryBytes: 32 * MIB });
   });
 
-  it.each([0, 5, 400 * MIB])('keeps an explicit quota of %i, and counts no overhead against it', (quotaBytes) => {
-    const settings = settingsWithin(stateOf(512), { ...INITIAL_SETTINGS, quotaBytes });
-    expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);
-  });
+  it.each([0, 5, 400 * MIB])(
+    'keeps an explicit quota of %i, and counts no overhead against it',
+    (quotaBytes) => {
+      const settings = settingsWithin(stateOf(512), { ...INITIAL_SETTINGS, quotaBytes });
+      expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);
+    },
+  );
 
   it('reports the settings that do not fit into the memory', () => {
     const why = (mebibytes: number, settings: Partial<Settings>): string | null =>

@@ -47,11 +47,14 @@ it('LoopDelay counts the delay of an overdue timer that is cancelled before it f
 it.each([
   [300, 200],
   [90, 0],
-])('LoopDelay reports %i ms of work between two heartbeats of a follower as a delay of %i ms', (workMs, expected) => {
-  const { ms, clock, take } = setUp();
-  for (let beat = 0; beat < 5; beat++) {
-    ms.active += workMs;
-    clock.schedule(700, ignore)();
-  }
-  expect(take()).toEqual([expected, expected]);
-});
+])(
+  'LoopDelay reports %i ms of work between two heartbeats of a follower as a delay of %i ms',
+  (workMs, expected) => {
+    const { ms, clock, take } = setUp();
+    for (let beat = 0; beat < 5; beat++) {
+      ms.active += workMs;
+      clock.schedule(700, ignore)();
+    }
+    expect(take()).toEqual([expected, expected]);
+  },
+);

@@ -54,9 +54,12 @@ it('a node does not count as serving while reads are refused, and serves again a
   expect(monitor.isServing).toBe(true);
 });
 
-it.each([1, 2, 3])('a node still counts as serving during the first five seconds of a pause in reads that begins after %i s', (seconds) => {
-  clock.runDeferred();
-  servingWith(1, seconds);
-  expect(servingWith(Infinity, 5)).toEqual(new Set([true]));
-  expect(servingWith(Infinity, 1)).toEqual(new Set([false]));
-});
+it.each([1, 2, 3])(
+  'a node still counts as serving during the first five seconds of a pause in reads that begins after %i s',
+  (seconds) => {
+    clock.runDeferred();
+    servingWith(1, seconds);
+    expect(servingWith(Infinity, 5)).toEqual(new Set([true]));
+    expect(servingWith(Infinity, 1)).toEqual(new Set([false]));
+  },
+);

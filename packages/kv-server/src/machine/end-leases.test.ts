@@ -24,15 +24,18 @@ function setUp() {
   return { store, leases, keys, revoke };
 }
 
-it.each(['expires', 'is revoked'])('when a lease %s, its keys are listed once and are not removed from the lease one by one', (how) => {
-  const { store, leases, keys, revoke } = setUp();
-  const [listed, deleted] = [vi.spyOn(keys, Symbol.iterator), vi.spyOn(keys, 'delete')];
-  if (how === 'expires') endLeases(leases, store, 10, NEWEST_LEVEL);
-  else revoke(1);
-  expect(store.bytesWithOverhead).toBe(0);
-  expect(listed).toHaveBeenCalledTimes(1);
-  expect(deleted).not.toHaveBeenCalled();
-});
+it.each(['expires', 'is revoked'])(
+  'when a lease %s, its keys are listed once and are not removed from the lease one by one',
+  (how) => {
+    const { store, leases, keys, revoke } = setUp();
+    const [listed, deleted] = [vi.spyOn(keys, Symbol.iterator), vi.spyOn(keys, 'delete')];
+    if (how === 'expires') endLeases(leases, store, 10, NEWEST_LEVEL);
+    else revoke(1);
+    expect(store.bytesWithOverhead).toBe(0);
+    expect(listed).toHaveBeenCalledTimes(1);
+    expect(deleted).not.toHaveBeenCalled();
+  },
+);
 
 it('a lease keeps its keys when its revocation is rolled back', () => {
   const { store, leases, revoke } = setUp();

@@ -98,28 +98,31 @@ describe('a stopping server', () => {
     return { server, session, call, waitsForWork };
   }
 
-  it.each([false, true])('finishes a deletion that runs in batches (its client has disconnected: %s)', async (isGone) => {
-    const { server, session, call, waitsForWork } = await setUp();
-    for (let from = 0; from <= 50_000; from += 128) {
-      const success = Array.from({ length: 128 }, (_, at) => ({
-        request_put: { key: Buffer.from(`k${from + at}`) },
-      }));
-      expect(await call('Txn', txnRequest.encodeFramed({ success }))).toBe('0');
-    }
-    const batches = holdSecondBatch();
-    const status = call(
-      'DeleteRange',
-      deleteRequest.encodeFramed({ key: Buffer.from('A'), range_end: Buffer.from('z') }),
-    );
-    const store = await batches.held;
-    expect(store.machine.store.size).toBeGreaterThan(0);
-    if (isGone) session.destroy();
-    expect(await waitsForWork()).toBe(true);
-    batches.release();
-    await server.stop();
-    expect(store.machine.store.size).toBe(0);
-    if (!isGone) expect(await status).toBe('0');
-  });
+  it.each([false, true])(
+    'finishes a deletion that runs in batches (its client has disconnected: %s)',
+    async (isGone) => {
+      const { server, session, call, waitsForWork } = await setUp();
+      for (let from = 0; from <= 50_000; from += 128) {
+        const success = Array.from({ length: 128 }, (_, at) => ({
+          request_put: { key: Buffer.from(`k${from + at}`) },
+        }));
+        expect(await call('Txn', txnRequest.encodeFramed({ success }))).toBe('0');
+      }
+      const batches = holdSecondBatch();
+      const status = call(
+        'DeleteRange',
+        deleteRequest.encodeFramed({ key: Buffer.from('A'), range_end: Buffer.from('z') }),
+      );
+      const store = await batches.held;
+      expect(store.machine.store.size).toBeGreaterThan(0);
+      if (isGone) session.destroy();
+      expect(await waitsForWork()).toBe(true);
+      batches.release();
+      await server.stop();
+      expect(store.machine.store.size).toBe(0);
+      if (!isGone) expect(await status).toBe('0');
+    },
+  );
 
   it('finishes sending a long HTTP answer that it has already begun', async () => {
     const { server, call, waitsForWork } = await setUp();

@@ -59,9 +59,12 @@ describe('the bytes of a history', () => {
     [Buffer.from('PK\u0003\u0004....'), 'found a file compressed with zip'],
     [Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'found bytes that look like UTF-32'],
     [le(`\ufeff${TEXT}`).subarray(0, 41), 'expected text in UTF-16LE'],
-  ])('are refused if they are neither text in a supported encoding nor intact gzip', async (bytes, message) => {
-    await expect(read(bytes, 1_000)).rejects.toThrow(message);
-  });
+  ])(
+    'are refused if they are neither text in a supported encoding nor intact gzip',
+    async (bytes, message) => {
+      await expect(read(bytes, 1_000)).rejects.toThrow(message);
+    },
+  );
 
   it("cannot be read if their source fails, and the source's error is passed on", async () => {
     async function* broken() {

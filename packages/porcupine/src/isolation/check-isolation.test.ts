@@ -69,12 +69,15 @@ describe.each<[TransactionModel, Case[]]>([
   ['list-append', LISTS],
   ['rw-register', REGISTERS],
 ])('%s', (model, cases) => {
-  it.each(cases)('%s is reported as %s, which the level %s forbids (%#)', (name, type, weakest, ...transactions) => {
-    const result = checkIsolation(sequential(model, ...transactions), weakest);
-    expect(result.verdict).toBe('invalid');
-    expect(result.violated).toContain(weakest);
-    expect(result.anomalies).toContainEqual(expect.objectContaining({ type, name }));
-  });
+  it.each(cases)(
+    '%s is reported as %s, which the level %s forbids (%#)',
+    (name, type, weakest, ...transactions) => {
+      const result = checkIsolation(sequential(model, ...transactions), weakest);
+      expect(result.verdict).toBe('invalid');
+      expect(result.violated).toContain(weakest);
+      expect(result.anomalies).toContainEqual(expect.objectContaining({ type, name }));
+    },
+  );
 });
 
 describe('the outcomes of transactions', () => {
@@ -170,13 +173,18 @@ describe('the list of mistakes in the test', () => {
     ['read timed out', ['timeout-as-fail']],
     ['lock wait timeout', []],
     ['serialization failure', []],
-  ])('decides from the error "%s" whether a failed write that was read suggests a misrecorded timeout', (error, mistakes) => {
-    const events = [
-      { type: 'fail', value: [['append', 1, 1]], error },
-      { type: 'ok', value: [['r', 1, [1]]] },
-    ];
-    expect(mistakesOf(checkIsolation(readTransactions(events, { model: 'list-append' })))).toEqual(mistakes);
-  });
+  ])(
+    'decides from the error "%s" whether a failed write that was read suggests a misrecorded timeout',
+    (error, mistakes) => {
+      const events = [
+        { type: 'fail', value: [['append', 1, 1]], error },
+        { type: 'ok', value: [['r', 1, [1]]] },
+      ];
+      expect(mistakesOf(checkIsolation(readTransactions(events, { model: 'list-append' })))).toEqual(
+        mistakes,
+      );
+    },
+  );
 
   it('refuses a value that is written twice', () => {
     expect(() => lists('x+1', 'x+1')).toThrow(expect.objectContaining({ code: 'DUPLICATE_WRITE' }));

@@ -103,7 +103,8 @@ function pure<S extends State>(make: (on: boolean) => S, touch?: (state: S) => u
 describe('a step that mutates its state', () => {
   for (const [name, make] of Object.entries(SHAPES)) {
     it(`is detected if the state is ${name}`, () => expectWarning(make(fresh)));
-    it(`is detected if the state is ${name} and the model has no equal`, () => expectWarning(withoutEqual(make(fresh))));
+    it(`is detected if the state is ${name} and the model has no equal`, () =>
+      expectWarning(withoutEqual(make(fresh))));
     it(`is detected if the state is ${name} that all calls of init share`, () => expectWarning(make(shared)));
   }
 

@@ -98,16 +98,19 @@ it.each([
   { hasSnapshot: false, tellsOfRestore: false },
   { hasSnapshot: false, tellsOfRestore: true },
   { hasSnapshot: true, tellsOfRestore: false },
-])('a restart applies each command once if the machine uses the replica during the replay (%o)', async (variant) => {
-  const start = await withThreeItems(variant);
-  const events: ReplicaEvent[] = [];
-  const machine = jsonList(() => void replica.status(), variant.tellsOfRestore);
-  await using replica = await start('a', machine, { onEvent: (event) => void events.push(event) });
-  expect(await replica.propose(4, LONG)).toBe(4);
-  expect(machine.items).toEqual([1, 2, 3, 4]);
-  expect(events.filter(({ type }) => ['started', 'failed', 'stopped'].includes(type))).toHaveLength(1);
-  expect(events).toContainEqual(expect.objectContaining({ code: 'replay_postponed' }));
-});
+])(
+  'a restart applies each command once if the machine uses the replica during the replay (%o)',
+  async (variant) => {
+    const start = await withThreeItems(variant);
+    const events: ReplicaEvent[] = [];
+    const machine = jsonList(() => void replica.status(), variant.tellsOfRestore);
+    await using replica = await start('a', machine, { onEvent: (event) => void events.push(event) });
+    expect(await replica.propose(4, LONG)).toBe(4);
+    expect(machine.items).toEqual([1, 2, 3, 4]);
+    expect(events.filter(({ type }) => ['started', 'failed', 'stopped'].includes(type))).toHaveLength(1);
+    expect(events).toContainEqual(expect.objectContaining({ code: 'replay_postponed' }));
+  },
+);
 
 it.each([false, true])(
   'a restart keeps its first replay if the errors that the machine caught changed nothing (snapshot: %s)',
@@ -253,19 +256,22 @@ it('a member discards a stored digest that became outdated while it ran with the
 it.each([
   ['before', [1, 2, 3]],
   ['after', []],
-] as const)('with the replay option, a member applies the log once, %s startReplica resolves, and does not patch process.emit', async (replay, atStart) => {
-  const start = await withThreeItems({ hasDigest: false });
-  const emit: unknown = Reflect.get(process, 'emit');
-  const seen: unknown[] = [];
-  await using replica = await start(
-    'a',
-    jsonList(() => void seen.push(Reflect.get(process, 'emit'))),
-    { replay },
-  );
-  expect(replica.stateMachine.items).toEqual(atStart);
-  expect(await replica.propose(0, LONG)).toBe(4);
-  expect(seen).toEqual([emit, emit]);
-});
+] as const)(
+  'with the replay option, a member applies the log once, %s startReplica resolves, and does not patch process.emit',
+  async (replay, atStart) => {
+    const start = await withThreeItems({ hasDigest: false });
+    const emit: unknown = Reflect.get(process, 'emit');
+    const seen: unknown[] = [];
+    await using replica = await start(
+      'a',
+      jsonList(() => void seen.push(Reflect.get(process, 'emit'))),
+      { replay },
+    );
+    expect(replica.stateMachine.items).toEqual(atStart);
+    expect(await replica.propose(0, LONG)).toBe(4);
+    expect(seen).toEqual([emit, emit]);
+  },
+);
 
 it('startReplica rejects if the machine throws during a replay that the replay option requested', async () => {
   const start = await withThreeItems();

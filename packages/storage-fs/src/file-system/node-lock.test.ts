@@ -139,52 +139,55 @@ describe('a lock based on a process id', () => {
 });
 
 // Linux ignores the open flag that macOS uses for locking, so on Linux the guard needs Perl.
-describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))('a lock with a guard file', () => {
-  const { platform } = process;
-  let mine: Fields;
-  beforeEach(async () => {
-    if (platform === 'linux') Object.defineProperty(process, 'platform', { value: 'darwin' });
-    const held = await lockFile(path);
-    mine = { ...(await owner()), started: '', weak: true };
-    await held.release();
-  });
-  afterEach(() => void Object.defineProperty(process, 'platform', { value: platform }));
-
-  it('counts as free once the guard is released, even if the process id was reused and the host was renamed', async () => {
-    await writeFile(path, JSON.stringify({ ...mine, host: 'renamed' }));
-    const held = await lockFile(path);
-    await held.release();
-    expect(held.weak).toBe(false);
-  });
-
-  it("stays held regardless of the lock file's contents, and also excludes a starter that does not know about the guard", async () => {
-    const held = await lockFile(path);
-    await expect(lockByProcessId(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
-    await writeFile(path, '');
-    await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED' });
-    await held.release();
-  });
-
-  it.each([
-    ['an earlier release', { guard: undefined }],
-    ['a container in a virtual machine', { guard: '', weak: false, boot: 'another', host: 'container' }],
-  ])('respects a holder in %s', async (_, fields) => {
-    await writeFile(path, JSON.stringify({ ...mine, ...fields }));
-    await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
-    await rm(path);
-    await (await lockFile(path)).release();
-  });
-
-  it.runIf(existsSync('/bin/ps'))(
-    'replaces the lock of an earlier release whose process id has been reused',
-    async () => {
-      await writeFile(path, JSON.stringify({ ...mine, guard: undefined, since: '2020-01-01T00:00:00Z' }));
+describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))(
+  'a lock with a guard file',
+  () => {
+    const { platform } = process;
+    let mine: Fields;
+    beforeEach(async () => {
+      if (platform === 'linux') Object.defineProperty(process, 'platform', { value: 'darwin' });
       const held = await lockFile(path);
-      expect(await owner()).toMatchObject({ guard: process.platform });
+      mine = { ...(await owner()), started: '', weak: true };
       await held.release();
-    },
-  );
-});
+    });
+    afterEach(() => void Object.defineProperty(process, 'platform', { value: platform }));
+
+    it('counts as free once the guard is released, even if the process id was reused and the host was renamed', async () => {
+      await writeFile(path, JSON.stringify({ ...mine, host: 'renamed' }));
+      const held = await lockFile(path);
+      await held.release();
+      expect(held.weak).toBe(false);
+    });
+
+    it("stays held regardless of the lock file's contents, and also excludes a starter that does not know about the guard", async () => {
+      const held = await lockFile(path);
+      await expect(lockByProcessId(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
+      await writeFile(path, '');
+      await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED' });
+      await held.release();
+    });
+
+    it.each([
+      ['an earlier release', { guard: undefined }],
+      ['a container in a virtual machine', { guard: '', weak: false, boot: 'another', host: 'container' }],
+    ])('respects a holder in %s', async (_, fields) => {
+      await writeFile(path, JSON.stringify({ ...mine, ...fields }));
+      await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
+      await rm(path);
+      await (await lockFile(path)).release();
+    });
+
+    it.runIf(existsSync('/bin/ps'))(
+      'replaces the lock of an earlier release whose process id has been reused',
+      async () => {
+        await writeFile(path, JSON.stringify({ ...mine, guard: undefined, since: '2020-01-01T00:00:00Z' }));
+        const held = await lockFile(path);
+        expect(await owner()).toMatchObject({ guard: process.platform });
+        await held.release();
+      },
+    );
+  },
+);
 
 class WithoutFlock extends NodeFileSystem {
   override lock(file: string): ReturnType<NodeFileSystem['lock']> {

@@ -55,16 +55,19 @@ describe('on a slow disk', () => {
   it.each([
     { delaysCommits: true, syncs: 21 },
     { delaysCommits: false, syncs: 40 },
-  ])('eight clients that write twenty times each need $syncs syncs if delaysCommits is $delaysCommits', async (expected) => {
-    const log = await TimedLog.open(10, { delaysCommits: expected.delaysCommits });
-    const pause = (ms: number) => new Promise<void>((resolve) => log.clock.schedule(ms, resolve));
-    const client = async (_: unknown, position: number): Promise<void> => {
-      for (let count = 0; count < 20; count++) await pause(position === 0 ? 1 : 2).then(() => log.append());
-    };
-    log.syncs.length = 0;
-    await log.finish(Promise.all(Array.from({ length: 8 }, client)));
-    expect(log.syncs).toHaveLength(expected.syncs);
-  });
+  ])(
+    'eight clients that write twenty times each need $syncs syncs if delaysCommits is $delaysCommits',
+    async (expected) => {
+      const log = await TimedLog.open(10, { delaysCommits: expected.delaysCommits });
+      const pause = (ms: number) => new Promise<void>((resolve) => log.clock.schedule(ms, resolve));
+      const client = async (_: unknown, position: number): Promise<void> => {
+        for (let count = 0; count < 20; count++) await pause(position === 0 ? 1 : 2).then(() => log.append());
+      };
+      log.syncs.length = 0;
+      await log.finish(Promise.all(Array.from({ length: 8 }, client)));
+      expect(log.syncs).toHaveLength(expected.syncs);
+    },
+  );
 
   it('a lone client does not wait', async () => {
     const log = await TimedLog.open(10);
@@ -77,13 +80,16 @@ describe('on a slow disk', () => {
     { syncMs: 1.5, waitMs: 0 },
     { syncMs: 6, waitMs: 3 },
     { syncMs: 200, waitMs: 5 },
-  ])('with syncs of $syncMs ms, an entry waits $waitMs ms for more entries, and the next lone entry does not wait', async ({ syncMs, waitMs }) => {
-    const log = await TimedLog.open(syncMs);
-    expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
-    const calledAt = log.clock.monotonicNow();
-    await log.finish(log.append());
-    expect(log.syncs.at(-1)).toBe(calledAt);
-  });
+  ])(
+    'with syncs of $syncMs ms, an entry waits $waitMs ms for more entries, and the next lone entry does not wait',
+    async ({ syncMs, waitMs }) => {
+      const log = await TimedLog.open(syncMs);
+      expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
+      const calledAt = log.clock.monotonicNow();
+      await log.finish(log.append());
+      expect(log.syncs.at(-1)).toBe(calledAt);
+    },
+  );
 
   it.each<[string, (log: TimedLog) => Promise<unknown>]>([
     ['a vote', ({ store }) => store.append({ hardState: hardState(2, 'n2'), entries: [] })],

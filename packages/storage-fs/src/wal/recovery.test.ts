@@ -80,11 +80,14 @@ describe('recovery of a log', () => {
     expect(lastOf((await load(fileSystem)).log)).toMatchObject({ index: 2, term: 2 });
   });
 
-  it.each([1, 2, 3])('refuses a log in which entry %i of 4 has a flipped bit, and changes nothing', async (index) => {
-    const fileSystem = await killedAfter(4);
-    fileSystem.flipBit(FIRST, dataOf(fileSystem, index) + 50, 6);
-    await expectCorrupt(fileSystem, /is damaged: the record at byte \d+ proves/);
-  });
+  it.each([1, 2, 3])(
+    'refuses a log in which entry %i of 4 has a flipped bit, and changes nothing',
+    async (index) => {
+      const fileSystem = await killedAfter(4);
+      fileSystem.flipBit(FIRST, dataOf(fileSystem, index) + 50, 6);
+      await expectCorrupt(fileSystem, /is damaged: the record at byte \d+ proves/);
+    },
+  );
 
   it('refuses a log whose last entry was corrupted after a clean stop', async () => {
     const fileSystem = new SimulatedFileSystem();

@@ -55,11 +55,14 @@ describe('the handshake', () => {
     [true, true],
     [true, false],
     [false, true],
-  ])('enables checksums only if both sides support them (dialler: %s, acceptor: %s)', (atDialler, atAcceptor) => {
-    const a = dialler(identity(A, { checksums: atDialler }));
-    const { atA, atB } = shakeHands(a, acceptor(identity(B, { checksums: atAcceptor })));
-    expect([atA?.checksums, atB?.checksums]).toEqual(Array(2).fill(atDialler && atAcceptor));
-  });
+  ])(
+    'enables checksums only if both sides support them (dialler: %s, acceptor: %s)',
+    (atDialler, atAcceptor) => {
+      const a = dialler(identity(A, { checksums: atDialler }));
+      const { atA, atB } = shakeHands(a, acceptor(identity(B, { checksums: atAcceptor })));
+      expect([atA?.checksums, atB?.checksums]).toEqual(Array(2).fill(atDialler && atAcceptor));
+    },
+  );
 
   it('begins with the greeting of the first release, so that both releases work in one cluster', () => {
     const ones = { uint32: () => 0x11111111 };

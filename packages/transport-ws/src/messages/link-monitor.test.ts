@@ -92,14 +92,17 @@ describe.each([
     }
   });
 
-  it.each(STARTS)('is abandoned within 2.5 s if it ends at %i ms and only the accepting side notices', async (atMs) => {
-    const { there, pass } = setUp(hasTraffic);
-    await pass(atMs);
-    there.isDead = true;
-    there.accepted.abandon();
-    await pass(2_500);
-    expect(there.dialled.open).toBe(false);
-  });
+  it.each(STARTS)(
+    'is abandoned within 2.5 s if it ends at %i ms and only the accepting side notices',
+    async (atMs) => {
+      const { there, pass } = setUp(hasTraffic);
+      await pass(atMs);
+      there.isDead = true;
+      there.accepted.abandon();
+      await pass(2_500);
+      expect(there.dialled.open).toBe(false);
+    },
+  );
 
   it.each(STARTS)('survives a stall of 1.9 s that begins at %i ms', async (atMs) => {
     const { clock, there, back, pass } = setUp(hasTraffic);
@@ -109,14 +112,17 @@ describe.each([
     expect([there.dialled.open, back.dialled.open]).toEqual([true, true]);
   });
 
-  it.each(STARTS)('keeps one direction to a distant peer open if the other direction dies at %i ms', async (atMs) => {
-    const { there, back, pass } = setUp(hasTraffic);
-    there.delayMs = back.delayMs = 200;
-    await pass(atMs);
-    there.isDead = true;
-    await pass(5_000);
-    expect([there.dialled.open, back.dialled.open]).toEqual([false, true]);
-  });
+  it.each(STARTS)(
+    'keeps one direction to a distant peer open if the other direction dies at %i ms',
+    async (atMs) => {
+      const { there, back, pass } = setUp(hasTraffic);
+      there.delayMs = back.delayMs = 200;
+      await pass(atMs);
+      there.isDead = true;
+      await pass(5_000);
+      expect([there.dialled.open, back.dialled.open]).toEqual([false, true]);
+    },
+  );
 
   it('is abandoned sooner if maxSilentPings is lower', async () => {
     const { there, pass } = setUp(hasTraffic, { ...DEFAULT_TRANSPORT_LIMITS, maxSilentPings: 1 });

@@ -9,8 +9,11 @@ import { REGRESSIONS } from './catalog.ts';
 
 const PACKAGES = fileURLToPath(new URL('../../../../packages/', import.meta.url));
 
-it.each(REGRESSIONS)('the catalog entry of the regression $id still matches the source code and the title of its test', (regression) => {
-  for (const { original, planted } of plantedSources(PACKAGES, regression))
-    expect(planted).not.toBe(original);
-  expect(readFileSync(join(PACKAGES, regression.testFile), 'utf8')).toContain(regression.test);
-});
+it.each(REGRESSIONS)(
+  'the catalog entry of the regression $id still matches the source code and the title of its test',
+  (regression) => {
+    for (const { original, planted } of plantedSources(PACKAGES, regression))
+      expect(planted).not.toBe(original);
+    expect(readFileSync(join(PACKAGES, regression.testFile), 'utf8')).toContain(regression.test);
+  },
+);

@@ -312,7 +312,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     what: 'a session is opened without authorisation if access control is turned on while its owner is looked up',
     edits: [{ file: `${SERVICE}/auth/access-guard.ts`, find: 'this.isOn && !wasOn', replace: 'false' }],
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
-    test: "does not let a wrong password open a session",
+    test: 'does not let a wrong password open a session',
     failure: "expected [ 'ok' ]",
   },
 ];

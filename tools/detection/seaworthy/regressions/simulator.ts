@@ -136,7 +136,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     what: 'the links of clients stay lossy after healing',
     edits: [{ file: `${ENGINE}/world/fault-injector.ts`, find: 'this.#world.clientLoss = 0;', replace: '' }],
     testFile: SCRIPTS,
-    test: "also heals the links to clients when it heals all faults",
+    test: 'also heals the links to clients when it heals all faults',
     failure: 'expected [] to',
   },
   {

@@ -168,12 +168,15 @@ describe('a history of another tool', () => {
       1,
     ],
     ['registers that start at 0', 'txn-rw-register --initial 0', write('txn', '[[:r 1 0] [:w 1 1]]'), 0],
-  ])('gets the expected verdict if it has %s and is checked with --model %s', async (_what, flags, events, code, text = /./) => {
-    expect(await checkText(edn(...events), `--model ${flags}`)).toEqual({
-      code,
-      out: expect.stringMatching(text) as string,
-    });
-  });
+  ])(
+    'gets the expected verdict if it has %s and is checked with --model %s',
+    async (_what, flags, events, code, text = /./) => {
+      expect(await checkText(edn(...events), `--model ${flags}`)).toEqual({
+        code,
+        out: expect.stringMatching(text) as string,
+      });
+    },
+  );
 
   it.each([
     [

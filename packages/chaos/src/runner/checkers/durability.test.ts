@@ -99,9 +99,12 @@ describe('a queue', () => {
       'invalid',
     ],
     ['perhaps only at its second request', [['dequeue', 'q', null, REFUSED]], 'valid'],
-  ])('gets the expected verdict if an element is missing after a dequeue that was refused %s', (_, dequeues, verdict) => {
-    expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
-  });
+  ])(
+    'gets the expected verdict if an element is missing after a dequeue that was refused %s',
+    (_, dequeues, verdict) => {
+      expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
+    },
+  );
 
   it('may repeat an element only with at-least-once delivery, and even then not endlessly', () => {
     const repeating = (count: number): Line[] => [

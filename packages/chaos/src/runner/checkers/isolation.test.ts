@@ -66,22 +66,25 @@ describe('isolation', () => {
   it.each([
     ['serializable', 'invalid', /list-append at serializable: write skew \(G2-item\): /],
     ['snapshot-isolation', 'valid', /Allowed: +`?write skew \(G2-item\): /],
-  ] as const)('at the level %s, lists the isolation levels and each edge of the cycle in every output format', async (level, verdict, line) => {
-    const results = await resultsOf(isolation('list-append', level), history(...SKEW));
-    const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
-    const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
-    expect([results.verdict, cycle.length, operations.toSorted()]).toEqual([verdict, 2, [0, 1]]);
-    const experiment = { name: 'test', system: 'db', seed: 1, hasRaftLogs: false } as ExperimentRecord;
-    const run = { folder: { path: 'run' }, experiment, results };
-    const junit = renderJunit([run]).replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
-    expect(summarize(experiment, results, 'index.html')).toMatch(line);
-    for (const text of [summarize(experiment, results, 'index.html'), renderMarkdown([run]), junit]) {
-      expect(text).toContain('write skew (G2-item)');
-      expect(text).toMatch(/Holds: +`?strong-snapshot-isolation \(/);
-      expect(text).toMatch(/Violated: +`?repeatable-read/);
-      for (const { sentence } of cycle) expect(text).toContain(sentence);
-    }
-  });
+  ] as const)(
+    'at the level %s, lists the isolation levels and each edge of the cycle in every output format',
+    async (level, verdict, line) => {
+      const results = await resultsOf(isolation('list-append', level), history(...SKEW));
+      const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
+      const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
+      expect([results.verdict, cycle.length, operations.toSorted()]).toEqual([verdict, 2, [0, 1]]);
+      const experiment = { name: 'test', system: 'db', seed: 1, hasRaftLogs: false } as ExperimentRecord;
+      const run = { folder: { path: 'run' }, experiment, results };
+      const junit = renderJunit([run]).replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
+      expect(summarize(experiment, results, 'index.html')).toMatch(line);
+      for (const text of [summarize(experiment, results, 'index.html'), renderMarkdown([run]), junit]) {
+        expect(text).toContain('write skew (G2-item)');
+        expect(text).toMatch(/Holds: +`?strong-snapshot-isolation \(/);
+        expect(text).toMatch(/Violated: +`?repeatable-read/);
+        for (const { sentence } of cycle) expect(text).toContain(sentence);
+      }
+    },
+  );
 
   it('ignores the events of other workloads, and refers to its own events by their index in the whole history', async () => {
     const others = [{ process: 2, f: 'read', value: 7 }, txn(3, 'w x 1', { f: 'registers' })];
@@ -121,13 +124,16 @@ describe('isolation', () => {
   it.each([
     ['revision', 'valid'],
     ['commit', 'invalid'],
-  ] as const)('if the field %s gives the order of the writes, judges a read that contradicts this order as %s', async (field, verdict) => {
-    const events = history(
-      [txn(0, 'w x 1', { [field]: 1 }), txn(1, 'w x 2', { [field]: 2 })],
-      [txn(0, 'r x 1')],
-    );
-    expect((await resultsOf(isolation('rw-register'), events)).verdict).toBe(verdict);
-  });
+  ] as const)(
+    'if the field %s gives the order of the writes, judges a read that contradicts this order as %s',
+    async (field, verdict) => {
+      const events = history(
+        [txn(0, 'w x 1', { [field]: 1 }), txn(1, 'w x 2', { [field]: 2 })],
+        [txn(0, 'r x 1')],
+      );
+      expect((await resultsOf(isolation('rw-register'), events)).verdict).toBe(verdict);
+    },
+  );
 
   it('reports a value that was written twice as a mistake in the test', async () => {
     const events = history([txn(0, 'w x 1')], [txn(0, 'w x 1')]);

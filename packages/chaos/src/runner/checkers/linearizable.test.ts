@@ -74,13 +74,16 @@ describe('linearizable', () => {
   it.each([
     [10, 'valid'],
     [200, 'unknown'],
-  ])('holds a history that cannot be streamed in memory up to a limit, so the verdict for %i elements is %s', (count, verdict) => {
-    const check = linearizable(queue, { windowEvents: 20 }).start();
-    const perform = performer(check);
-    perform('drain', 'q', null, []);
-    for (let n = 0; n < count; n++) perform('enqueue', 'q', n);
-    expect(check.finish()).toMatchObject({ verdict });
-  });
+  ])(
+    'holds a history that cannot be streamed in memory up to a limit, so the verdict for %i elements is %s',
+    (count, verdict) => {
+      const check = linearizable(queue, { windowEvents: 20 }).start();
+      const perform = performer(check);
+      perform('drain', 'q', null, []);
+      for (let n = 0; n < count; n++) perform('enqueue', 'q', n);
+      expect(check.finish()).toMatchObject({ verdict });
+    },
+  );
 
   it('refuses an argument that is not a model', () => {
     expect(() => linearizable({} as never)).toThrow(/expected a model/);

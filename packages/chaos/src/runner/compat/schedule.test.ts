@@ -96,14 +96,17 @@ describe('a plan', () => {
     expect(kindsOf(planFaults({ seed: 3, nodes: NODES, durationMs: 14_000, kinds })).sort()).toEqual(kinds);
   });
 
-  it.each([1, 2, 3, 4, 5])('has every kind within 90 s, and leaves extra time for membership changes (seed %i)', (seed) => {
-    const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
-    expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
-    for (const [at, { action, startMs }] of plan.entries()) {
-      if (!action.kind.startsWith('member-')) continue;
-      expect((plan[at + 1]?.startMs ?? 90_000) - startMs).toBeGreaterThan(6500);
-    }
-  });
+  it.each([1, 2, 3, 4, 5])(
+    'has every kind within 90 s, and leaves extra time for membership changes (seed %i)',
+    (seed) => {
+      const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
+      expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
+      for (const [at, { action, startMs }] of plan.entries()) {
+        if (!action.kind.startsWith('member-')) continue;
+        expect((plan[at + 1]?.startMs ?? 90_000) - startMs).toBeGreaterThan(6500);
+      }
+    },
+  );
 
   it('accepts groups of kinds, and refuses an unknown kind with a suggestion of the nearest name', () => {
     const plan = (...kinds: string[]): PlannedFault[] =>

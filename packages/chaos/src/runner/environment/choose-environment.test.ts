@@ -78,13 +78,16 @@ describe('without a Docker engine', () => {
           ] as const,
         ]
       : []),
-  ])('the runner names the requirement of the system that this computer does not meet', async (needs, message) => {
-    const system = defineSystem({ name: 'db', ports: { client: 5432 }, ...needs });
-    await expect(chooseEnvironment('local', { ...options(), system })).rejects.toMatchObject({
-      code: 'environment_unavailable',
-      message,
-    });
-  });
+  ])(
+    'the runner names the requirement of the system that this computer does not meet',
+    async (needs, message) => {
+      const system = defineSystem({ name: 'db', ports: { client: 5432 }, ...needs });
+      await expect(chooseEnvironment('local', { ...options(), system })).rejects.toMatchObject({
+        code: 'environment_unavailable',
+        message,
+      });
+    },
+  );
 
   it('the runner chooses local processes for a system that has no container', async () => {
     made = await chooseEnvironment('auto', { ...options(), system: standIn() });

@@ -254,14 +254,17 @@ describe('nemesis()', () => {
     ['kill-all', undefined, 'kill-all power-loss-all'],
     ['pause', undefined, 'pause sequence-pauses'],
     ['partition-one', undefined, 'partition-one'],
-  ])('given %s in `except` and the faults %j, also excludes the faults that include its effects', (name, faults, excluded) => {
-    const left = nemesis({ faults, except: [name] }).names;
-    expect(
-      nemesis({ faults })
-        .names.filter((one) => !left.includes(one))
-        .join(' '),
-    ).toBe(excluded);
-  });
+  ])(
+    'given %s in `except` and the faults %j, also excludes the faults that include its effects',
+    (name, faults, excluded) => {
+      const left = nemesis({ faults, except: [name] }).names;
+      expect(
+        nemesis({ faults })
+          .names.filter((one) => !left.includes(one))
+          .join(' '),
+      ).toBe(excluded);
+    },
+  );
 
   it('overlaps only faults that occupy different resources, and nests the kill innermost', async () => {
     const faults = [
@@ -313,7 +316,10 @@ describe('nemesis()', () => {
   });
 });
 
-it.each(['disk', 'clock'])('nemesis() does not set up its own %s if that group is excluded from the default faults', (group) => {
-  const without = nemesis({ except: [group] });
-  expect([...(without.facilities ?? []), ...(without.thorough?.().facilities ?? [])]).not.toContain(group);
-});
+it.each(['disk', 'clock'])(
+  'nemesis() does not set up its own %s if that group is excluded from the default faults',
+  (group) => {
+    const without = nemesis({ except: [group] });
+    expect([...(without.facilities ?? []), ...(without.thorough?.().facilities ?? [])]).not.toContain(group);
+  },
+);

@@ -111,13 +111,16 @@ it.each<[string, Flaw]>([
     'fails late with EXDEV',
     ({ store }, { f }) => (store.count >= 250 && f === 'add' ? CROSS_DEVICE : undefined),
   ],
-])('the runner repeats the run without its own disk if the system %s only with that disk', async (_, flaw) => {
-  const { results, servers } = await run((server, ...rest) =>
-    server.has('disk') ? flaw(server, ...rest) : undefined,
-  );
-  expect(results.reasons).toEqual([]);
-  expect(servers.at(-1)?.aids).toEqual(['clock']);
-});
+])(
+  'the runner repeats the run without its own disk if the system %s only with that disk',
+  async (_, flaw) => {
+    const { results, servers } = await run((server, ...rest) =>
+      server.has('disk') ? flaw(server, ...rest) : undefined,
+    );
+    expect(results.reasons).toEqual([]);
+    expect(servers.at(-1)?.aids).toEqual(['clock']);
+  },
+);
 
 it.each<[string, Flaw]>([
   ['loses writes', (_, { f }) => (f === 'add' ? LOST : undefined)],
@@ -126,13 +129,16 @@ it.each<[string, Flaw]>([
     'loses writes, and later fails with EXDEV',
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
-])("the runner keeps the verdict and blames no aid if the system %s with the runner's disk", async (_, flaw) => {
-  const { experiment, results, servers } = await run((server, ...rest) =>
-    server.has('disk') ? flaw(server, ...rest) : undefined,
-  );
-  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
-  expect(summarize(experiment, results, '')).not.toMatch(/^Aids:|is a bug/m);
-});
+])(
+  "the runner keeps the verdict and blames no aid if the system %s with the runner's disk",
+  async (_, flaw) => {
+    const { experiment, results, servers } = await run((server, ...rest) =>
+      server.has('disk') ? flaw(server, ...rest) : undefined,
+    );
+    expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+    expect(summarize(experiment, results, '')).not.toMatch(/^Aids:|is a bug/m);
+  },
+);
 
 it.each<[string, Flaw]>([
   ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
@@ -140,13 +146,16 @@ it.each<[string, Flaw]>([
     'answers wrongly before any fault',
     ({ store }, { f }) => (store.count < 5 && f === 'read' ? { type: 'ok', value: [-1] } : undefined),
   ],
-])('for a system that %s, the summary says how to run without the aids and what is then untested', async (_, flaw) => {
-  const { experiment, results, servers } = await run(flaw);
-  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
-  expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
-    /seaworthy-chaos run a.mjs --nemesis single\n +such a run leaves power losses .* untested/,
-  );
-});
+])(
+  'for a system that %s, the summary says how to run without the aids and what is then untested',
+  async (_, flaw) => {
+    const { experiment, results, servers } = await run(flaw);
+    expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+    expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
+      /seaworthy-chaos run a.mjs --nemesis single\n +such a run leaves power losses .* untested/,
+    );
+  },
+);
 
 it.each([
   [

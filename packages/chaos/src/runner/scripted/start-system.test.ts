@@ -94,20 +94,23 @@ it.each(['partition', 'pause'])(
   },
 );
 
-it.each([false, true])('heal() restores the network before it restarts a node (shared system: %s)', async (isShared) => {
-  let cuts = 0;
-  const atRestart: number[] = [];
-  const own = await startFake({
-    cut: async (links) => void (cuts = links.length),
-    kill: async () => undefined,
-    restart: async () => void atRestart.push(cuts),
-  });
-  const system = isShared ? await connectSystem(await own.share()) : own;
-  await system.inject('partition', 'n2');
-  await system.inject('kill', 'n2');
-  await system.heal();
-  expect(atRestart).toEqual([0]);
-});
+it.each([false, true])(
+  'heal() restores the network before it restarts a node (shared system: %s)',
+  async (isShared) => {
+    let cuts = 0;
+    const atRestart: number[] = [];
+    const own = await startFake({
+      cut: async (links) => void (cuts = links.length),
+      kill: async () => undefined,
+      restart: async () => void atRestart.push(cuts),
+    });
+    const system = isShared ? await connectSystem(await own.share()) : own;
+    await system.inject('partition', 'n2');
+    await system.inject('kill', 'n2');
+    await system.heal();
+    expect(atRestart).toEqual([0]);
+  },
+);
 
 it('heal() does not start a killed node a second time if it exits after its restart', async () => {
   let [runs, starts] = [true, 0];

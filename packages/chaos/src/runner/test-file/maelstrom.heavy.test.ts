@@ -135,13 +135,16 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
   it.each([
     ['lin-kv', ['n1'], 'n1 (the guessed leader) separated from all others'],
     ['broadcast', [], 'n2 separated from all others'],
-  ])('gets a guessed leader only if its workload can have a leader: %s', async (name, leaders, description) => {
-    const action = { kind: 'partition-one', target: { prefer: 'leader', draw: 0, node: 'n2' } };
-    const { results } = await run(name, 'heartbeats', { ...withFault(name, action, 3), nodes: 3 });
-    expect(results.faults.windows).toMatchObject([{ description }]);
-    expect(results.reigns).toMatchObject(leaders.map((node) => ({ node, isGuess: true })));
-    expect(results, results.reasons.join()).toMatchObject({ verdict: 'valid', elections: 0 });
-  });
+  ])(
+    'gets a guessed leader only if its workload can have a leader: %s',
+    async (name, leaders, description) => {
+      const action = { kind: 'partition-one', target: { prefer: 'leader', draw: 0, node: 'n2' } };
+      const { results } = await run(name, 'heartbeats', { ...withFault(name, action, 3), nodes: 3 });
+      expect(results.faults.windows).toMatchObject([{ description }]);
+      expect(results.reigns).toMatchObject(leaders.map((node) => ({ node, isGuess: true })));
+      expect(results, results.reasons.join()).toMatchObject({ verdict: 'valid', elections: 0 });
+    },
+  );
 
   it.each([
     ['debugs', 'invalid', /n0 printed `got a request`, but it is not JSON.*standard error/],

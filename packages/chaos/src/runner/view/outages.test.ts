@@ -120,9 +120,12 @@ it.each([
     'valid',
     true,
   ],
-] as const)('the rule availability judges a period without writes inside a sequence in which %s', (_, steps, verdict, isRemarked) => {
-  expect(judge(steps)).toEqual({ verdict, isRemarked });
-});
+] as const)(
+  'the rule availability judges a period without writes inside a sequence in which %s',
+  (_, steps, verdict, isRemarked) => {
+    expect(judge(steps)).toEqual({ verdict, isRemarked });
+  },
+);
 
 it('a refused write does not end an outage, and refusals without failures are not an outage', () => {
   const steps = [[12, { stopped: ['n3'] }]] as const;
@@ -157,11 +160,14 @@ function hang(from: number): ReturnType<typeof recordedView> {
 it.each([
   [2, 'invalid'],
   [11, 'valid'],
-])('writes that hang from second %i onwards count towards an outage, even if they succeed in the end', (from, verdict) => {
-  const { view, run, at } = hang(from);
-  for (const process of [0, 1, 2]) at(14).complete(process, TAKEN);
-  expect(judgeAvailability(view, run)?.verdict).toBe(verdict);
-});
+])(
+  'writes that hang from second %i onwards count towards an outage, even if they succeed in the end',
+  (from, verdict) => {
+    const { view, run, at } = hang(from);
+    for (const process of [0, 1, 2]) at(14).complete(process, TAKEN);
+    expect(judgeAvailability(view, run)?.verdict).toBe(verdict);
+  },
+);
 
 it('an outage is judged while it is still going on', () => {
   const { view, run, at } = hang(2);

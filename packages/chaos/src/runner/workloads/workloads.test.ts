@@ -163,13 +163,16 @@ async function run(workload: Workload, bug?: Bug, infoShare = 0) {
 }
 
 describe('a built-in workload', () => {
-  it.each(Object.entries(ALL))('%s judges a correct system valid even if some of its answers are lost', async (_, workload) => {
-    const { events, results } = await run(workload, undefined, 0.15);
-    expect(events.filter(({ type }) => type === 'info')).not.toEqual([]);
-    for (const result of results) expect(result).toMatchObject({ verdict: 'valid', violations: [] });
-    expect(parseHistory(events.map((event) => JSON.stringify(event)).join('\n'))).toEqual(events);
-    expect(events.some(isOfKeys)).toBe(false);
-  });
+  it.each(Object.entries(ALL))(
+    '%s judges a correct system valid even if some of its answers are lost',
+    async (_, workload) => {
+      const { events, results } = await run(workload, undefined, 0.15);
+      expect(events.filter(({ type }) => type === 'info')).not.toEqual([]);
+      for (const result of results) expect(result).toMatchObject({ verdict: 'valid', violations: [] });
+      expect(parseHistory(events.map((event) => JSON.stringify(event)).join('\n'))).toEqual(events);
+      expect(events.some(isOfKeys)).toBe(false);
+    },
+  );
 
   it.each<[keyof typeof ALL, Bug, RegExp]>([
     ['kv', 'stale', /./],

@@ -30,15 +30,18 @@ it("Seaworthy's nemesis repeats kills and sequences only in a thorough run, whil
 it.each([
   [{}, true],
   [{ stopAtFirstViolation: false }, false],
-])("with the options %o, Seaworthy's default nemesis stops the run at a lost write: %s", async (options, stops) => {
-  const setUp = ({ store }: Cluster): unknown => setTimeout(() => store.forget(), 20_000);
-  const { experiment, results } = await run(
-    { setUp, ...options },
-    { nemesis: seaworthyNemesis({ except: ['membership'] }) },
-  );
-  expect(results.verdict).toBe('invalid');
-  expect(experiment.stoppedAtSeconds !== undefined).toBe(stops);
-});
+])(
+  "with the options %o, Seaworthy's default nemesis stops the run at a lost write: %s",
+  async (options, stops) => {
+    const setUp = ({ store }: Cluster): unknown => setTimeout(() => store.forget(), 20_000);
+    const { experiment, results } = await run(
+      { setUp, ...options },
+      { nemesis: seaworthyNemesis({ except: ['membership'] }) },
+    );
+    expect(results.verdict).toBe('invalid');
+    expect(experiment.stoppedAtSeconds !== undefined).toBe(stops);
+  },
+);
 
 it("Seaworthy's nemesis lets clients reach a deposed leader while its monotonic clock is slow, and then resets that clock", async () => {
   const slow = new Set<string>();

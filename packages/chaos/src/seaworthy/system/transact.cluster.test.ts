@@ -40,32 +40,35 @@ async function startOneServer(): Promise<string> {
   return url;
 }
 
-it.each(TRANSACTION_MODELS)('the workload %s is strictly serializable when all APIs use the same keys', async (model) => {
-  const clientUrl = await startOneServer();
-  const workload = workloads[model]({ keys: 3 });
-  const recorder = new Recorder(null);
-  let made = 0;
-  const limited = { ...workload, generator: gen.limit(200, workload.generator) };
-  const runner = new WorkloadRunner({
-    groups: [{ workload: limited, processes: 6, ratePerSecond: 1e6 }],
-    // Because of their routings, processes 0 and 2 use the library, and processes 1 and 3 use HTTP.
-    connector: testClientConnector(() => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()), 60_000),
-    recorder,
-    seed: 1,
-  });
-  onTestFinished(() => runner.close());
-  await runner.open([{ id: 'n1', clientUrl }]);
-  await runner.mainPhase({ stopGenerating: runner.misuse, abortPending: runner.misuse });
-  expect(await runner.finalReads(runner.misuse)).toBe(0);
-  runner.misuse.throwIfAborted();
+it.each(TRANSACTION_MODELS)(
+  'the workload %s is strictly serializable when all APIs use the same keys',
+  async (model) => {
+    const clientUrl = await startOneServer();
+    const workload = workloads[model]({ keys: 3 });
+    const recorder = new Recorder(null);
+    let made = 0;
+    const limited = { ...workload, generator: gen.limit(200, workload.generator) };
+    const runner = new WorkloadRunner({
+      groups: [{ workload: limited, processes: 6, ratePerSecond: 1e6 }],
+      // Because of their routings, processes 0 and 2 use the library, and processes 1 and 3 use HTTP.
+      connector: testClientConnector(() => (made++ < 4 ? new SeaworthyClient() : new EtcdClient()), 60_000),
+      recorder,
+      seed: 1,
+    });
+    onTestFinished(() => runner.close());
+    await runner.open([{ id: 'n1', clientUrl }]);
+    await runner.mainPhase({ stopGenerating: runner.misuse, abortPending: runner.misuse });
+    expect(await runner.finalReads(runner.misuse)).toBe(0);
+    runner.misuse.throwIfAborted();
 
-  const { events } = recorder;
-  expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }]);
-  const errors = new Set(events.flatMap((event) => ('error' in event ? event.error : [])));
-  errors.delete('a key that was read has changed');
-  expect([...errors]).toEqual([]);
-  const committed = events.filter(({ type }) => type === 'ok');
-  const formOf = (event: (typeof events)[number]): unknown =>
-    Reflect.get(event, 'form') ?? (Number(event.process) < 4 ? 'http' : 'etcd');
-  expect(new Set(committed.map(formOf))).toEqual(new Set(['plan', 'function', 'range', 'http', 'etcd']));
-});
+    const { events } = recorder;
+    expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }]);
+    const errors = new Set(events.flatMap((event) => ('error' in event ? event.error : [])));
+    errors.delete('a key that was read has changed');
+    expect([...errors]).toEqual([]);
+    const committed = events.filter(({ type }) => type === 'ok');
+    const formOf = (event: (typeof events)[number]): unknown =>
+      Reflect.get(event, 'form') ?? (Number(event.process) < 4 ? 'http' : 'etcd');
+    expect(new Set(committed.map(formOf))).toEqual(new Set(['plan', 'function', 'range', 'http', 'etcd']));
+  },
+);

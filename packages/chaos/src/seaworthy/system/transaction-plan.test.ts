@@ -25,22 +25,25 @@ function apply(store: Map<string, string>, actions: readonly KeysAction[]): (str
   });
 }
 
-it.each(TRANSACTION_MODELS)('a plan for a %s transaction reads and writes the same values as running its steps one by one', async (model) => {
-  const generator = new TransactionGenerator(model, { keys: 2, writesPerKey: 6, maxSteps: 7 });
-  const random = new SeededRandom(1);
-  const [planned, stepped] = [new Map<string, string>(), new Map<string, string>()];
-  for (let count = 0; count < 100; count++) {
-    const transaction = { model, steps: generator.next(random) };
-    const { plan, stepsOf } = planOf(transaction);
-    expect(stepsOf(apply(planned, plan.then))).toEqual(
-      await performSteps(transaction, {
-        get: (key) => stepped.get(key),
-        put: (key, text) => stepped.set(key, text),
-      }),
-    );
-  }
-  expect(planned).toEqual(stepped);
-});
+it.each(TRANSACTION_MODELS)(
+  'a plan for a %s transaction reads and writes the same values as running its steps one by one',
+  async (model) => {
+    const generator = new TransactionGenerator(model, { keys: 2, writesPerKey: 6, maxSteps: 7 });
+    const random = new SeededRandom(1);
+    const [planned, stepped] = [new Map<string, string>(), new Map<string, string>()];
+    for (let count = 0; count < 100; count++) {
+      const transaction = { model, steps: generator.next(random) };
+      const { plan, stepsOf } = planOf(transaction);
+      expect(stepsOf(apply(planned, plan.then))).toEqual(
+        await performSteps(transaction, {
+          get: (key) => stepped.get(key),
+          put: (key, text) => stepped.set(key, text),
+        }),
+      );
+    }
+    expect(planned).toEqual(stepped);
+  },
+);
 
 it('readStep reads damaged text as a value that no client wrote', () => {
   expect(readStep('list-append', 1, '1\n2x\n3\n')).toEqual(['r', 1, [1, '2x', 3]]);

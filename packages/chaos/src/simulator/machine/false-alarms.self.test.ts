@@ -38,20 +38,17 @@ it('a counter passes if its clients retry until they know the outcome', async ()
   for (const name of ['quietTimes', 'rebuilds'] as const) expect(summary[name]).toBeGreaterThan(12);
 });
 
-it.each([false, true])(
-  'a correct binary state machine passes (snapshot in parts: %s)',
-  async (hasParts) => {
-    await simulate({
-      stateMachine: () => new ByteCounter(hasParts),
-      model: counterModel,
-      workload: async ({ replica, random }) => {
-        const one = replica();
-        await Promise.all([one.propose(Uint8Array.of(random.below(256))), one.propose(Uint8Array.of(1))]);
-      },
-      seeds: seedsFrom(hasParts ? 31 : 39, 5),
-    });
-  },
-);
+it.each([false, true])('a correct binary state machine passes (snapshot in parts: %s)', async (hasParts) => {
+  await simulate({
+    stateMachine: () => new ByteCounter(hasParts),
+    model: counterModel,
+    workload: async ({ replica, random }) => {
+      const one = replica();
+      await Promise.all([one.propose(Uint8Array.of(random.below(256))), one.propose(Uint8Array.of(1))]);
+    },
+    seeds: seedsFrom(hasParts ? 31 : 39, 5),
+  });
+});
 
 it('a state machine passes if equal states serialize to different bytes, or if a query chooses a key at random', async () => {
   await simulate({

@@ -6,8 +6,11 @@ it.each([
   ['granted', true],
   ['prompt', false],
   ['denied', false],
-])("if Deno's permission for all hosts is %s, whether the client resolves host names itself is %s", (state, hasLookup) => {
-  vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
-  onTestFinished(() => void vi.unstubAllGlobals());
-  expect('lookup' in connectOptions({})('ws://localhost', new AbortController().signal)).toBe(hasLookup);
-});
+])(
+  "if Deno's permission for all hosts is %s, whether the client resolves host names itself is %s",
+  (state, hasLookup) => {
+    vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
+    onTestFinished(() => void vi.unstubAllGlobals());
+    expect('lookup' in connectOptions({})('ws://localhost', new AbortController().signal)).toBe(hasLookup);
+  },
+);

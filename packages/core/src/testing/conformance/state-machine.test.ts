@@ -166,8 +166,11 @@ describe('a sound state machine', () => {
 });
 
 describe('a state machine that', () => {
-  it.each(Object.entries(BUGS) as [Bug, string][])('%s is caught by a conformance case', async (bug, name) => {
-    const named = stateMachineConformance.find((each) => each.name === name);
-    await expect(named?.run(harnessOf(bug))).rejects.toThrow();
-  });
+  it.each(Object.entries(BUGS) as [Bug, string][])(
+    '%s is caught by a conformance case',
+    async (bug, name) => {
+      const named = stateMachineConformance.find((each) => each.name === name);
+      await expect(named?.run(harnessOf(bug))).rejects.toThrow();
+    },
+  );
 });

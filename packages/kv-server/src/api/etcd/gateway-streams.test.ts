@@ -7,7 +7,9 @@ import { GrpcError } from '../grpc/status.ts';
 import { addEtcdRoutes, type GatewayOptions } from './gateway.ts';
 import { leaseKeepAliveResponse, leaseRequest } from './messages.ts';
 
-it('the gateway drops the messages of a stream after its client has disconnected', async ({ onTestFinished }) => {
+it('the gateway drops the messages of a stream after its client has disconnected', async ({
+  onTestFinished,
+}) => {
   const server = await startAlone();
   onTestFinished(() => server.end());
   const onGone = vi.fn();
@@ -31,17 +33,20 @@ it('the gateway drops the messages of a stream after its client has disconnected
 it.each([
   [{ 'grpc-metadata-hasleader': 'true' }, true],
   [{}, false],
-])('given the headers %j, the gateway tells the method whether the client requires a leader', async (headers, needsLeader) => {
-  const server = await startAlone();
-  const wishes: boolean[] = [];
-  const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, call) => {
-    wishes.push(call.needsLeader);
-    return { onMessage: vi.fn(), onEnd: () => outgoing.end(), onGone: vi.fn() };
-  });
-  const app = new Hono();
-  const methods = { get: () => method } as unknown as GatewayOptions['methods'];
-  addEtcdRoutes(app, { service: server.service, methods, onInternal: () => expect.unreachable() });
-  await app.request('/v3/lease/keepalive', { method: 'POST', headers, body: '{"ID":5}' });
-  await server.end();
-  expect(wishes).toEqual([needsLeader]);
-});
+])(
+  'given the headers %j, the gateway tells the method whether the client requires a leader',
+  async (headers, needsLeader) => {
+    const server = await startAlone();
+    const wishes: boolean[] = [];
+    const method = stream(leaseRequest, leaseKeepAliveResponse, (outgoing, call) => {
+      wishes.push(call.needsLeader);
+      return { onMessage: vi.fn(), onEnd: () => outgoing.end(), onGone: vi.fn() };
+    });
+    const app = new Hono();
+    const methods = { get: () => method } as unknown as GatewayOptions['methods'];
+    addEtcdRoutes(app, { service: server.service, methods, onInternal: () => expect.unreachable() });
+    await app.request('/v3/lease/keepalive', { method: 'POST', headers, body: '{"ID":5}' });
+    await server.end();
+    expect(wishes).toEqual([needsLeader]);
+  },
+);

@@ -41,21 +41,28 @@ it.each(WRITES)(
   },
 );
 
-it.each(WRITES)('%s waits until its connection has capacity, and pins no history meanwhile', async (_, name, draft) => {
-  const { store, call, respond, done } = await setUp();
-  let unsentBytes = Infinity;
-  const queues = new CallQueues(undefined, () => unsentBytes);
-  const gate = new CallGate(queues);
-  const answered = call(name, draft, { ...ANONYMOUS, gate });
-  await respond();
-  expect([store.machine.revision, store.machine.store.heldFrom, gate.isWaiting]).toEqual([1, Infinity, true]);
-  unsentBytes = 0;
-  queues.writes.release();
-  await done(answered);
-  expect(queues.writes.taken).toBeGreaterThanOrEqual(VALUE_BYTES);
-  gate.close();
-  expect([store.machine.revision, queues.writes.taken, gate.isWaiting]).toEqual([2, 0, false]);
-});
+it.each(WRITES)(
+  '%s waits until its connection has capacity, and pins no history meanwhile',
+  async (_, name, draft) => {
+    const { store, call, respond, done } = await setUp();
+    let unsentBytes = Infinity;
+    const queues = new CallQueues(undefined, () => unsentBytes);
+    const gate = new CallGate(queues);
+    const answered = call(name, draft, { ...ANONYMOUS, gate });
+    await respond();
+    expect([store.machine.revision, store.machine.store.heldFrom, gate.isWaiting]).toEqual([
+      1,
+      Infinity,
+      true,
+    ]);
+    unsentBytes = 0;
+    queues.writes.release();
+    await done(answered);
+    expect(queues.writes.taken).toBeGreaterThanOrEqual(VALUE_BYTES);
+    gate.close();
+    expect([store.machine.revision, queues.writes.taken, gate.isWaiting]).toEqual([2, 0, false]);
+  },
+);
 
 it('while memory is short, the server refuses a write that returns a stored value, and does not carry it out', async () => {
   const { clock, store, service, call, respond, done } = await setUp();

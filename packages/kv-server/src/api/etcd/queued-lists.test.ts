@@ -37,19 +37,22 @@ it.each([
   ['Range', all],
   ['Range', { ...all, limit: 11, sort_order: 2 }],
   ['Txn', { success: [{ request_range: all }, { request_range: { key: Buffer.from('missing') } }] }],
-])('a long %s waits for its turn among the lists of its connection, but a single-page range does not wait', async (name, draft) => {
-  const { queues, call, sendLists, done } = await setUp();
-  const expected = await done(call(name, draft));
-  const [first] = sendLists(MAX_LISTS);
-  const gate = new CallGate(queues);
-  const queued = call(name, draft, gate);
-  expect((await done(call('Range', { ...all, limit: 3 }, new CallGate(queues)))).length).toBeGreaterThan(
-    300_000,
-  );
-  expect([gate.isWaiting, first?.delaysOthers]).toEqual([true, true]);
-  first?.close();
-  expect(JSON.parse(await done(queued))).toEqual(JSON.parse(expected));
-});
+])(
+  'a long %s waits for its turn among the lists of its connection, but a single-page range does not wait',
+  async (name, draft) => {
+    const { queues, call, sendLists, done } = await setUp();
+    const expected = await done(call(name, draft));
+    const [first] = sendLists(MAX_LISTS);
+    const gate = new CallGate(queues);
+    const queued = call(name, draft, gate);
+    expect((await done(call('Range', { ...all, limit: 3 }, new CallGate(queues)))).length).toBeGreaterThan(
+      300_000,
+    );
+    expect([gate.isWaiting, first?.delaysOthers]).toEqual([true, true]);
+    first?.close();
+    expect(JSON.parse(await done(queued))).toEqual(JSON.parse(expected));
+  },
+);
 
 it.each([
   ['Range', all],

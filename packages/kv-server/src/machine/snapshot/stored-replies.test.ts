@@ -8,8 +8,11 @@ it.each([
   refusalOf(tooManyLeases(5)),
   refusal('transaction_too_large', 'the answer would have more than 9 bytes', { limit: 'answer' }),
   refusal('compacted', 'revision 1 is compacted', { since: 2 }),
-])('a refusal is stored without its "limit" field, which is recovered when the refusal is decoded: case %#', (reply) => {
-  const bytes = encodeStoredReply(reply);
-  expect(Buffer.from(bytes).toString()).not.toContain('limit');
-  expect(decodeStoredReply(bytes)).toEqual(reply);
-});
+])(
+  'a refusal is stored without its "limit" field, which is recovered when the refusal is decoded: case %#',
+  (reply) => {
+    const bytes = encodeStoredReply(reply);
+    expect(Buffer.from(bytes).toString()).not.toContain('limit');
+    expect(decodeStoredReply(bytes)).toEqual(reply);
+  },
+);

@@ -210,16 +210,19 @@ describe('the list', () => {
     expect(store.sent).toBeLessThan(2 * PAGE_ROWS);
   });
 
-  it.each(['', null])('skips exactly to the end of a folder, even if its keys contain 0xff bytes (before: %j)', async (before) => {
-    const folder = ['', '\xff', '\xff\xff'].flatMap((start) =>
-      Array.from({ length: 300 }, (_, at) => `big/${start}${at}`),
-    );
-    const rest = Array.from({ length: 2 * PAGE_ROWS }, (_, at) => `a/${at}`);
-    const neighbours = ['big', 'big.', 'big.\xff', 'big/', 'big0', 'big0\0'];
-    const store = storeOf([...rest, ...folder, ...neighbours]);
-    expect(namesOf(await readListing(store, { ...FIRST, before }))).toEqual(['a/', ...neighbours]);
-    expect(store.sent).toBeLessThan(folder.length * 0.75);
-  });
+  it.each(['', null])(
+    'skips exactly to the end of a folder, even if its keys contain 0xff bytes (before: %j)',
+    async (before) => {
+      const folder = ['', '\xff', '\xff\xff'].flatMap((start) =>
+        Array.from({ length: 300 }, (_, at) => `big/${start}${at}`),
+      );
+      const rest = Array.from({ length: 2 * PAGE_ROWS }, (_, at) => `a/${at}`);
+      const neighbours = ['big', 'big.', 'big.\xff', 'big/', 'big0', 'big0\0'];
+      const store = storeOf([...rest, ...folder, ...neighbours]);
+      expect(namesOf(await readListing(store, { ...FIRST, before }))).toEqual(['a/', ...neighbours]);
+      expect(store.sent).toBeLessThan(folder.length * 0.75);
+    },
+  );
 
   it('reads the size of each version only once, and throttles the reading of large values', async () => {
     const store = storeOf(['a', 'b/1', 'c'], 'x'.repeat(3_000_000));

@@ -60,40 +60,46 @@ it('the ticker adapts to a session TTL that is applied after the election, but n
 it.each([
   [400, true],
   [1, false],
-])('an idle leader with %i MiB of history writes the time so that the history expires: %s', (mebibytes, expected) => {
-  const clock = new VirtualClock();
-  const store = { historyBytes: mebibytes * 1_048_576 };
-  const machine = { access: { users: { size: 0 } }, logTime: 0, settings: INITIAL_SETTINGS, store };
-  let hasWritten = false;
-  new LogTimeTicker({
-    clock,
-    stateMachine: machine as KvStateMachine,
-    now: () => clock.monotonicNow(),
-    writeTime: () => (hasWritten = true),
-  }).start();
-  clock.advance(INITIAL_SETTINGS.sessionTtlMs);
-  expect(hasWritten).toBe(expected);
-});
+])(
+  'an idle leader with %i MiB of history writes the time so that the history expires: %s',
+  (mebibytes, expected) => {
+    const clock = new VirtualClock();
+    const store = { historyBytes: mebibytes * 1_048_576 };
+    const machine = { access: { users: { size: 0 } }, logTime: 0, settings: INITIAL_SETTINGS, store };
+    let hasWritten = false;
+    new LogTimeTicker({
+      clock,
+      stateMachine: machine as KvStateMachine,
+      now: () => clock.monotonicNow(),
+      writeTime: () => (hasWritten = true),
+    }).start();
+    clock.advance(INITIAL_SETTINGS.sessionTtlMs);
+    expect(hasWritten).toBe(expected);
+  },
+);
 
-it.each([0, 1])('with %i users, the ticker sets a new timer only if an applied entry brings the deadline forward', (size) => {
-  const clock = new VirtualClock();
-  const machine = {
-    access: { users: { size } },
-    leases: 0,
-    dueAt: Infinity,
-    logTime: 0,
-    settings: INITIAL_SETTINGS,
-  };
-  const stateMachine = machine as KvStateMachine;
-  const now = (): number => clock.monotonicNow();
-  const written: number[] = [];
-  new LogTimeTicker({ clock, stateMachine, now, writeTime: () => written.push(now()) }).start();
-  clock.advance(1_000);
-  const schedule = vi.spyOn(clock, 'schedule');
-  stateMachine.onApplied();
-  expect(schedule).not.toHaveBeenCalled();
-  Object.assign(machine, { leases: 1, dueAt: 1_300, logTime: 1_000 });
-  stateMachine.onApplied();
-  clock.advance(1_000);
-  expect(written).toEqual([1_300]);
-});
+it.each([0, 1])(
+  'with %i users, the ticker sets a new timer only if an applied entry brings the deadline forward',
+  (size) => {
+    const clock = new VirtualClock();
+    const machine = {
+      access: { users: { size } },
+      leases: 0,
+      dueAt: Infinity,
+      logTime: 0,
+      settings: INITIAL_SETTINGS,
+    };
+    const stateMachine = machine as KvStateMachine;
+    const now = (): number => clock.monotonicNow();
+    const written: number[] = [];
+    new LogTimeTicker({ clock, stateMachine, now, writeTime: () => written.push(now()) }).start();
+    clock.advance(1_000);
+    const schedule = vi.spyOn(clock, 'schedule');
+    stateMachine.onApplied();
+    expect(schedule).not.toHaveBeenCalled();
+    Object.assign(machine, { leases: 1, dueAt: 1_300, logTime: 1_000 });
+    stateMachine.onApplied();
+    clock.advance(1_000);
+    expect(written).toEqual([1_300]);
+  },
+);

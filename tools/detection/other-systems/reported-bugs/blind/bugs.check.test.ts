@@ -17,13 +17,16 @@ describe('the blind set', () => {
     expect([bugs.length, unique.length]).toEqual([20, 20]);
   });
 
-  it.each(['second', 'held-out'] as const)('has a server and a switch in the folder %s for each bug', (name) => {
-    const folder = new URL(`../${name}/servers/`, import.meta.url);
-    const files = readdirSync(folder);
-    const code = files.map((file) => readFileSync(new URL(file, folder), 'utf8')).join('\n');
-    const missing = BLIND_BUGS[name].filter(
-      ({ id, server }) => !files.includes(`${server}.ts`) || !code.includes(`== '${id}'`),
-    );
-    expect(missing.length).toBe(0);
-  });
+  it.each(['second', 'held-out'] as const)(
+    'has a server and a switch in the folder %s for each bug',
+    (name) => {
+      const folder = new URL(`../${name}/servers/`, import.meta.url);
+      const files = readdirSync(folder);
+      const code = files.map((file) => readFileSync(new URL(file, folder), 'utf8')).join('\n');
+      const missing = BLIND_BUGS[name].filter(
+        ({ id, server }) => !files.includes(`${server}.ts`) || !code.includes(`== '${id}'`),
+      );
+      expect(missing.length).toBe(0);
+    },
+  );
 });

@@ -46,10 +46,13 @@ async function forward(
   return { forwarder, ending };
 }
 
-it.each([undefined, 'request'])('the forwarder resets a connection that a relay closes without reading (client sends: %s)', async (request) => {
-  const { ending } = await forward((socket) => socket.destroy(), true);
-  expect([await ending(request), await ending(request)]).toEqual(['ECONNRESET', 'ECONNRESET']);
-});
+it.each([undefined, 'request'])(
+  'the forwarder resets a connection that a relay closes without reading (client sends: %s)',
+  async (request) => {
+    const { ending } = await forward((socket) => socket.destroy(), true);
+    expect([await ending(request), await ending(request)]).toEqual(['ECONNRESET', 'ECONNRESET']);
+  },
+);
 
 it('the forwarder resets a connection that a relay closes without reading, even if the link delayed the connection attempt', async () => {
   const { ending } = await forward(

@@ -41,17 +41,20 @@ function open(): { client: End; node: End; dial: () => void } {
   return { client, node, dial };
 }
 
-it.each(['client', 'node'] as const)('a narrow link frees the bandwidth of a download whose %s has disconnected', async (end) => {
-  links.shape('narrow', [DOWN], NARROW);
-  const [first, second] = [open(), open()];
-  first.node.push(Buffer.alloc(1_000_000));
-  await vi.advanceTimersByTimeAsync(100);
-  first[end].destroy(new Error('reset'));
-  second.node.push(Buffer.alloc(100_000));
-  await vi.advanceTimersByTimeAsync(1200);
-  expect(second.client.received).toBe(100_000);
-  expect([first.client.destroyed, first.node.destroyed]).toEqual([true, true]);
-});
+it.each(['client', 'node'] as const)(
+  'a narrow link frees the bandwidth of a download whose %s has disconnected',
+  async (end) => {
+    links.shape('narrow', [DOWN], NARROW);
+    const [first, second] = [open(), open()];
+    first.node.push(Buffer.alloc(1_000_000));
+    await vi.advanceTimersByTimeAsync(100);
+    first[end].destroy(new Error('reset'));
+    second.node.push(Buffer.alloc(100_000));
+    await vi.advanceTimersByTimeAsync(1200);
+    expect(second.client.received).toBe(100_000);
+    expect([first.client.destroyed, first.node.destroyed]).toEqual([true, true]);
+  },
+);
 
 it('a download keeps the bandwidth of a slow link while other connections send very little', async () => {
   links.shape('narrow', [DOWN], NARROW);
@@ -87,13 +90,16 @@ it('a new connection does not reach the node until the cut has healed', () => {
   expect(dial).toHaveBeenCalledOnce();
 });
 
-it.each([UP, DOWN])('a reset rule resets a new connection only after the cut from $from has healed', async (link) => {
-  links.addRule('cut', { action: 'drop', links: [link] });
-  links.addRule('reset', { action: 'reset', links: [UP] });
-  const { client } = open();
-  await vi.advanceTimersByTimeAsync(1000);
-  expect(client.destroyed).toBe(false);
-  links.removeRule('cut');
-  await vi.advanceTimersByTimeAsync(0);
-  expect(client.destroyed).toBe(true);
-});
+it.each([UP, DOWN])(
+  'a reset rule resets a new connection only after the cut from $from has healed',
+  async (link) => {
+    links.addRule('cut', { action: 'drop', links: [link] });
+    links.addRule('reset', { action: 'reset', links: [UP] });
+    const { client } = open();
+    await vi.advanceTimersByTimeAsync(1000);
+    expect(client.destroyed).toBe(false);
+    links.removeRule('cut');
+    await vi.advanceTimersByTimeAsync(0);
+    expect(client.destroyed).toBe(true);
+  },
+);

@@ -129,19 +129,22 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
 describe('UDP', () => {
   const system = gossip({ ports: { client: '53/udp', gossip: '7946/udp' } });
 
-  it.runIf(HAS_NAMESPACES)('can be cut in one direction in network namespaces, which the choice `local` selects', async () => {
-    const { environment, port } = await create('local', system);
-    expect(environment.description).toContain('in network namespaces');
-    await start(environment);
-    const beats = async (node: number, from: string) =>
-      (await askByUdp(port(node, 'client'))).heard[from] ?? 0;
-    await until('a beat', () => beats(2, 'n1'));
-    await environment.cut([CUT]);
-    await awaitLoss(environment);
-    const [lost, passing] = [await beats(2, 'n1'), await beats(1, 'n2')];
-    await until('more beats the other way', async () => (await beats(1, 'n2')) > passing + 3);
-    expect(await beats(2, 'n1')).toBe(lost);
-  });
+  it.runIf(HAS_NAMESPACES)(
+    'can be cut in one direction in network namespaces, which the choice `local` selects',
+    async () => {
+      const { environment, port } = await create('local', system);
+      expect(environment.description).toContain('in network namespaces');
+      await start(environment);
+      const beats = async (node: number, from: string) =>
+        (await askByUdp(port(node, 'client'))).heard[from] ?? 0;
+      await until('a beat', () => beats(2, 'n1'));
+      await environment.cut([CUT]);
+      await awaitLoss(environment);
+      const [lost, passing] = [await beats(2, 'n1'), await beats(1, 'n2')];
+      await until('more beats the other way', async () => (await beats(1, 'n2')) > passing + 3);
+      expect(await beats(2, 'n1')).toBe(lost);
+    },
+  );
 
   it('works behind proxies, but the environment reports that it cannot be cut', async () => {
     const { environment, port } = await create('proxies', system);
@@ -154,16 +157,19 @@ describe('UDP', () => {
   });
 });
 
-it.runIf(HAS_NAMESPACES)('the start fails with advice on where to listen if a node listens on its own loopback', async () => {
-  const listen = "require('net').createServer().listen(7000, '127.0.0.1')";
-  const system = defineSystem({
-    name: 'shy',
-    ports: { only: 7000 },
-    command: () => [process.execPath, '-e', listen],
-  });
-  const { environment } = await create('namespaces', system);
-  await expect(start(environment)).rejects.toThrow(/must listen at its host, 10\.77\.0\.1/);
-});
+it.runIf(HAS_NAMESPACES)(
+  'the start fails with advice on where to listen if a node listens on its own loopback',
+  async () => {
+    const listen = "require('net').createServer().listen(7000, '127.0.0.1')";
+    const system = defineSystem({
+      name: 'shy',
+      ports: { only: 7000 },
+      command: () => [process.execPath, '-e', listen],
+    });
+    const { environment } = await create('namespaces', system);
+    await expect(start(environment)).rejects.toThrow(/must listen at its host, 10\.77\.0\.1/);
+  },
+);
 
 it.runIf(HAS_NAMESPACES)('a run fails if another program took the port of a node', async () => {
   const { environment, port } = await create('namespaces', gossip({ ports: { only: 7000 } }));

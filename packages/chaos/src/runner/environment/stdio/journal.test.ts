@@ -35,15 +35,18 @@ it('the journal returns long messages in full, and keeps the lines of messages.t
 it.each([
   ['missing', (path: string) => rm(path)],
   ['damaged', (path: string) => writeFile(path, 'no gzip')],
-])('the journal returns only the beginnings of long messages if the file with their full text is %s', async (_, spoil) => {
-  const directory = await record();
-  await spoil(join(directory, LONG_MESSAGES_FILE));
-  expect((await textsIn(directory)).map((text) => text.endsWith('...'))).toEqual([
-    false,
-    true,
-    false,
-    true,
-    true,
-    true,
-  ]);
-});
+])(
+  'the journal returns only the beginnings of long messages if the file with their full text is %s',
+  async (_, spoil) => {
+    const directory = await record();
+    await spoil(join(directory, LONG_MESSAGES_FILE));
+    expect((await textsIn(directory)).map((text) => text.endsWith('...'))).toEqual([
+      false,
+      true,
+      false,
+      true,
+      true,
+      true,
+    ]);
+  },
+);

@@ -388,10 +388,13 @@ describe('an application without `done`', () => {
     ]);
   });
 
-  it.each(plans)('passes a %s run if it is correct, but the verdict rests on an assumption', async (_, fields) => {
-    const { results } = await runShop({}, { ...fields, workload: orders });
-    expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
-  });
+  it.each(plans)(
+    'passes a %s run if it is correct, but the verdict rests on an assumption',
+    async (_, fields) => {
+      const { results } = await runShop({}, { ...fields, workload: orders });
+      expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
+    },
+  );
 
   it('gets a summary that names the assumption directly under the verdict, and is inconclusive if the test is strict', async () => {
     const { results, summary } = await runShop({}, { workload: orders, strict: true });

@@ -87,23 +87,26 @@ it.each<[number, string[], Partial<TestDefinition>]>([
   [50, ['api'], { timeLimit: 60 }],
   [20, ['api1', 'api2'], {}],
   [20, ['api1', 'api2'], { timeLimit: 60 }],
-])('the final reads succeed despite %i dead connections in each of %j, with the options %j', async (poolSize, apis, fields) => {
-  const shop = new Shop(apis, poolSize);
-  const store = await mkdtemp(join(tmpdir(), 'seaworthy-dead-connections-'));
-  onTestFinished(() => rm(store, { recursive: true }));
-  const test: TestDefinition = {
-    compose: 'compose.yml',
-    nodes: { api: apis, db: ['db'] },
-    clientRoles: ['api'],
-    client: ({ id }) => ({ invoke: (operation, signal) => shop.answer(id, operation, signal) }),
-    workload: orders,
-    rate: 5,
-    ...fields,
-  };
-  const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
-  const { results, history } = await executeExperiment(experiment, { store });
-  expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
-  expect(history.filter(({ f, type }) => f === 'read' && type === 'fail').length).toBeGreaterThanOrEqual(
-    poolSize,
-  );
-});
+])(
+  'the final reads succeed despite %i dead connections in each of %j, with the options %j',
+  async (poolSize, apis, fields) => {
+    const shop = new Shop(apis, poolSize);
+    const store = await mkdtemp(join(tmpdir(), 'seaworthy-dead-connections-'));
+    onTestFinished(() => rm(store, { recursive: true }));
+    const test: TestDefinition = {
+      compose: 'compose.yml',
+      nodes: { api: apis, db: ['db'] },
+      clientRoles: ['api'],
+      client: ({ id }) => ({ invoke: (operation, signal) => shop.answer(id, operation, signal) }),
+      workload: orders,
+      rate: 5,
+      ...fields,
+    };
+    const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
+    const { results, history } = await executeExperiment(experiment, { store });
+    expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
+    expect(history.filter(({ f, type }) => f === 'read' && type === 'fail').length).toBeGreaterThanOrEqual(
+      poolSize,
+    );
+  },
+);

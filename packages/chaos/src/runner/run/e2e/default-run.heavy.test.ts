@@ -112,22 +112,25 @@ it('a run with a message relay reports that its partitions dropped no message', 
   expect(await untested(true)).not.toContain('no partition dropped a message');
 });
 
-it.each(['latency', 'sequence-delays'])('a run with a message relay reports that %s affected no message', async (kind) => {
-  const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
-  const untested = async (packets: number): Promise<readonly string[] | undefined> => {
-    const traffic = {
-      unsupported: async () => undefined,
-      shape: async () => undefined,
-      unshape: async () => undefined,
-      measure: async () => ({ packets, delayed: packets, delayedMs: packets }),
+it.each(['latency', 'sequence-delays'])(
+  'a run with a message relay reports that %s affected no message',
+  async (kind) => {
+    const relay = { observe: () => undefined, counts: { all: 0, servers: 0 } };
+    const untested = async (packets: number): Promise<readonly string[] | undefined> => {
+      const traffic = {
+        unsupported: async () => undefined,
+        shape: async () => undefined,
+        unshape: async () => undefined,
+        measure: async () => ({ packets, delayed: packets, delayedMs: packets }),
+      };
+      const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, traffic });
+      const { results } = await run({ setUp }, { nemesis: nemesis({ faults: [kind] }) });
+      return results.exposure?.notExercised;
     };
-    const setUp = (cluster: Cluster): unknown => Object.assign(cluster, { relay, traffic });
-    const { results } = await run({ setUp }, { nemesis: nemesis({ faults: [kind] }) });
-    return results.exposure?.notExercised;
-  };
-  expect(await untested(0)).toContain('no degraded link carried a message');
-  expect(await untested(5)).not.toContain('no degraded link carried a message');
-});
+    expect(await untested(0)).toContain('no degraded link carried a message');
+    expect(await untested(5)).not.toContain('no degraded link carried a message');
+  },
+);
 
 it('the summary lists a re-elected leader only once', async () => {
   const { experiment, results } = await run({}, { nemesis: nemesis({ faults: ['kill'] }) });
@@ -220,25 +223,28 @@ it('sequence-messages drops the incoming messages of one leader, and then the ou
 it.each([
   [1, 'installed'],
   [0, 'indeterminate'],
-])('sequence-delays delays only the packets to a follower, and with %i delayed packets its status is %s', async (delayed, status) => {
-  const shaped: (readonly Link[])[] = [];
-  let isShaped = false;
-  const traffic = {
-    unsupported: async () => undefined,
-    shape: async (_: string, links: readonly Link[]) => void (isShaped = shaped.push(links) > 0),
-    measure: async () => ({ delayed }),
-    unshape: async () => void (isShaped = false),
-  };
-  const { results } = await run(
-    { setUp: (cluster) => Object.assign(cluster, { traffic }) },
-    { nemesis: nemesis({ faults: ['sequence-delays'] }) },
-  );
-  expect(results.faults.windows[0]?.status).toBe(status);
-  expect(new Set(shaped.map((links) => links.map(({ to }) => to).join()))).toEqual(
-    new Set(['n1,n1', 'n2,n2']),
-  );
-  expect(isShaped).toBe(false);
-});
+])(
+  'sequence-delays delays only the packets to a follower, and with %i delayed packets its status is %s',
+  async (delayed, status) => {
+    const shaped: (readonly Link[])[] = [];
+    let isShaped = false;
+    const traffic = {
+      unsupported: async () => undefined,
+      shape: async (_: string, links: readonly Link[]) => void (isShaped = shaped.push(links) > 0),
+      measure: async () => ({ delayed }),
+      unshape: async () => void (isShaped = false),
+    };
+    const { results } = await run(
+      { setUp: (cluster) => Object.assign(cluster, { traffic }) },
+      { nemesis: nemesis({ faults: ['sequence-delays'] }) },
+    );
+    expect(results.faults.windows[0]?.status).toBe(status);
+    expect(new Set(shaped.map((links) => links.map(({ to }) => to).join()))).toEqual(
+      new Set(['n1,n1', 'n2,n2']),
+    );
+    expect(isShaped).toBe(false);
+  },
+);
 
 it('sequence-pauses resumes each paused leader once it is replaced, and leaves no node paused', async () => {
   let paused: ReadonlySet<string> | undefined;

@@ -18,18 +18,21 @@ it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
   ['the same as ever', () => 'booked', {}, []],
   ['a new number each time', (count) => count, {}, []],
   ['true and false in turn', (count) => count % 2 === 0, {}, []],
-])('a strict test checks for undeclared refusals when its last writes answer %s', async (_, answerTo, fields, codes) => {
-  let count = 0;
-  const { results } = await runInMemory({
-    workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
-    client: clientOf(() => ({ type: 'ok', value: answerTo(++count) })),
-    nemesis: faultAfter(60),
-    ratePerSecond: 50,
-    strict: true,
-  });
-  expect(results.assumptions?.map(({ code }) => code)).toEqual(codes);
-  expect(results.verdict).toBe(codes.length > 0 ? 'unknown' : 'valid');
-});
+])(
+  'a strict test checks for undeclared refusals when its last writes answer %s',
+  async (_, answerTo, fields, codes) => {
+    let count = 0;
+    const { results } = await runInMemory({
+      workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
+      client: clientOf(() => ({ type: 'ok', value: answerTo(++count) })),
+      nemesis: faultAfter(60),
+      ratePerSecond: 50,
+      strict: true,
+    });
+    expect(results.assumptions?.map(({ code }) => code)).toEqual(codes);
+    expect(results.verdict).toBe(codes.length > 0 ? 'unknown' : 'valid');
+  },
+);
 
 it.each<[string, string, Fails, Partial<Workload>]>([
   ['and nothing else', 'valid', () => false, {}],

@@ -26,22 +26,25 @@ function prepareStall(): { stall: () => void; block: (ms: number) => void; runni
 it.each([
   ['a failover of 3 s', 3000, 'valid'],
   ['an outage that goes on after the stall', Infinity, 'invalid'],
-])('a run judges %s without counting the time in which the runner was stalled', async (_, outageMs, verdict) => {
-  const { stall, runningMs } = prepareStall();
-  let since = 0;
-  const refuses = ({ down }: Cluster): boolean => {
-    if (down.size === 0) since = runningMs();
-    if (runningMs() - since > 2000) stall();
-    return down.size > 0 && runningMs() - since < outageMs;
-  };
-  const { results, history } = await run(
-    { refuses },
-    { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
-  );
-  expect(results.verdict, results.reasons.join()).toBe(verdict);
-  expect(results.remarks).toEqual([expect.stringContaining('The runner itself stalled for')]);
-  expect((await judgeHistory(history)).verdict).toBe(verdict);
-});
+])(
+  'a run judges %s without counting the time in which the runner was stalled',
+  async (_, outageMs, verdict) => {
+    const { stall, runningMs } = prepareStall();
+    let since = 0;
+    const refuses = ({ down }: Cluster): boolean => {
+      if (down.size === 0) since = runningMs();
+      if (runningMs() - since > 2000) stall();
+      return down.size > 0 && runningMs() - since < outageMs;
+    };
+    const { results, history } = await run(
+      { refuses },
+      { nemesis: nemesis({ faults: ['kill'] }), timeLimitSeconds: 8, tolerates: 1 },
+    );
+    expect(results.verdict, results.reasons.join()).toBe(verdict);
+    expect(results.remarks).toEqual([expect.stringContaining('The runner itself stalled for')]);
+    expect((await judgeHistory(history)).verdict).toBe(verdict);
+  },
+);
 
 it('a run does not excuse an outage during which a synchronous client blocks the runner in every call', async () => {
   const { block } = prepareStall();
@@ -64,24 +67,27 @@ it('a run does not excuse an outage during which a synchronous client blocks the
 it.each([
   ['recovers', 5000, 'valid'],
   ['never recovers', Infinity, 'invalid'],
-])('if the runner stalls after the last fault, it still waits for a system that %s', async (_, outageMs, verdict) => {
-  const { stall, runningMs } = prepareStall();
-  const store = new MemoryStore('register');
-  let since = Infinity;
-  const { results } = await runInMemory({
-    workload: 'register',
-    client: clientOf((__, operation) => {
-      const downMs = runningMs() - since;
-      if (downMs > 3000) stall();
-      return downMs > 0 && downMs < outageMs && operation.f !== 'read'
-        ? { type: 'fail' }
-        : store.apply(operation);
-    }),
-    nemesis: faultAfter(20, () => (since = runningMs())),
-    ratePerSecond: 20,
-  });
-  expect(results.verdict, results.reasons.join()).toBe(verdict);
-});
+])(
+  'if the runner stalls after the last fault, it still waits for a system that %s',
+  async (_, outageMs, verdict) => {
+    const { stall, runningMs } = prepareStall();
+    const store = new MemoryStore('register');
+    let since = Infinity;
+    const { results } = await runInMemory({
+      workload: 'register',
+      client: clientOf((__, operation) => {
+        const downMs = runningMs() - since;
+        if (downMs > 3000) stall();
+        return downMs > 0 && downMs < outageMs && operation.f !== 'read'
+          ? { type: 'fail' }
+          : store.apply(operation);
+      }),
+      nemesis: faultAfter(20, () => (since = runningMs())),
+      ratePerSecond: 20,
+    });
+    expect(results.verdict, results.reasons.join()).toBe(verdict);
+  },
+);
 
 it('a late write still gets its full time to converge if the runner stalls during the final reads', async () => {
   const { stall, runningMs } = prepareStall();
@@ -107,20 +113,23 @@ it('a late write still gets its full time to converge if the runner stalls durin
 it.each([
   [true, 1, 'unknown'],
   [false, 1, 'invalid'],
-])('if the runner stalls (%s), a timeout under `availability: %i` makes the run %s', async (stalls, availability, verdict) => {
-  const { stall } = prepareStall();
-  const store = new MemoryStore('register');
-  let count = 0;
-  const { results } = await runInMemory({
-    workload: 'register',
-    client: clientOf((_, operation) => {
-      if (++count !== 30) return store.apply(operation);
-      if (stalls) stall();
-      return { type: 'info', error: 'timeout' };
-    }),
-    nemesis: faultAfter(40),
-    ratePerSecond: 50,
-    availability,
-  });
-  expect(results.verdict, results.reasons.join()).toBe(verdict);
-});
+])(
+  'if the runner stalls (%s), a timeout under `availability: %i` makes the run %s',
+  async (stalls, availability, verdict) => {
+    const { stall } = prepareStall();
+    const store = new MemoryStore('register');
+    let count = 0;
+    const { results } = await runInMemory({
+      workload: 'register',
+      client: clientOf((_, operation) => {
+        if (++count !== 30) return store.apply(operation);
+        if (stalls) stall();
+        return { type: 'info', error: 'timeout' };
+      }),
+      nemesis: faultAfter(40),
+      ratePerSecond: 50,
+      availability,
+    });
+    expect(results.verdict, results.reasons.join()).toBe(verdict);
+  },
+);

@@ -17,13 +17,18 @@ it.each<[string, string, Partial<Experiment>, ((cluster: Cluster) => unknown)?]>
   ['not tried', 'the machine cannot move clocks', {}, withoutClocks],
   ['not tried', 'a majority must keep running', { waive: ['durability'] }],
   ['not tried', 'the test excepts clock faults', { nemesis: nemesis({ except: ['clock'] }) }],
-])('the summary lists a restart with a wrong clock as "%s" if %s', async (label, _, fields, setUp = () => undefined) => {
-  const short = { timeLimitSeconds: 12, isOpenEnded: false, ratePerSecond: 5 };
-  const { results, history } = await run({ setUp }, { ...short, ...fields });
-  const naming = results.exposure?.notExercised.filter((line) => line.includes('restart with a wrong clock'));
-  expect(naming?.map((line) => line.split(':')[0])).toEqual([label]);
-  expect((await judgeHistory(history)).exposure).toEqual(results.exposure);
-});
+])(
+  'the summary lists a restart with a wrong clock as "%s" if %s',
+  async (label, _, fields, setUp = () => undefined) => {
+    const short = { timeLimitSeconds: 12, isOpenEnded: false, ratePerSecond: 5 };
+    const { results, history } = await run({ setUp }, { ...short, ...fields });
+    const naming = results.exposure?.notExercised.filter((line) =>
+      line.includes('restart with a wrong clock'),
+    );
+    expect(naming?.map((line) => line.split(':')[0])).toEqual([label]);
+    expect((await judgeHistory(history)).exposure).toEqual(results.exposure);
+  },
+);
 
 it('the summary names the faults that were skipped or had no effect, unless a later attempt succeeded', () => {
   const { view, run: start, at } = recordedView();

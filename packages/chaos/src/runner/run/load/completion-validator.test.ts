@@ -40,11 +40,14 @@ describe('what a client returns', () => {
     expect(recorded(READ, { type: 'ok', value })).toMatchObject({ type: 'ok', value: expected });
   });
 
-  it.each([[true], [[3]], [{ v: 3 }], [Buffer.from('3')], [NaN]])('is refused if a read returns %o', (value) => {
-    expect(() => validator().validate(READ, { type: 'ok', value })).toThrow(
-      mistake(/value of read r: expected/),
-    );
-  });
+  it.each([[true], [[3]], [{ v: 3 }], [Buffer.from('3')], [NaN]])(
+    'is refused if a read returns %o',
+    (value) => {
+      expect(() => validator().validate(READ, { type: 'ok', value })).toThrow(
+        mistake(/value of read r: expected/),
+      );
+    },
+  );
 
   it('is refused if it is a number and the workload writes no numbers', () => {
     const get: Invocation = { ...READ, f: 'get' };

@@ -70,15 +70,18 @@ async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly 
 
 const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
 
-it.each(['read', 'audit', 'drain'])('the runner waits for the last jobs if the final operation is %s', async (f) => {
-  expect(await reasonsOf(() => 10_000, f)).toEqual([]);
-  const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
-  expect(results.reasons).toEqual([]);
-  expect(results.assumptions).toMatchObject([
-    { code: 'late_work', message: expect.stringContaining('is not charged') as string },
-  ]);
-  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
-});
+it.each(['read', 'audit', 'drain'])(
+  'the runner waits for the last jobs if the final operation is %s',
+  async (f) => {
+    expect(await reasonsOf(() => 10_000, f)).toEqual([]);
+    const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
+    expect(results.reasons).toEqual([]);
+    expect(results.assumptions).toMatchObject([
+      { code: 'late_work', message: expect.stringContaining('is not charged') as string },
+    ]);
+    expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
+  },
+);
 
 const done: Workload['done'] = { ask: { f: 'read' }, when: () => true };
 
@@ -155,11 +158,14 @@ it('a drain whose results cannot be joined needs convergenceMs', async () => {
   expect(await reasonsOf(late, 'export', undefined, { convergenceMs: 15_000 })).toEqual([]);
 });
 
-it.each(['read', 'audit', 'drain'])('the runner calls a checker only once if a further %s shows nothing new', async (f) => {
-  const checker = vi.fn(allAreCharged);
-  expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
-  expect(checker).toHaveBeenCalledOnce();
-});
+it.each(['read', 'audit', 'drain'])(
+  'the runner calls a checker only once if a further %s shows nothing new',
+  async (f) => {
+    const checker = vi.fn(allAreCharged);
+    expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
+    expect(checker).toHaveBeenCalledOnce();
+  },
+);
 
 it('a run is inconclusive if the reads change and the checker gives different answers for the same history', async () => {
   const answers = [['1 was charged twice.'], ['2 is not charged.']];
@@ -209,14 +215,17 @@ it.each(['read', 'audit', 'drain', 'export'])(
   },
 );
 
-it.each(['read', 'drain'])('the runner calls a checker only once if the checker accepts the first %s', async (f) => {
-  const calls: string[] = [];
-  const judge = (): string[] => (calls.push('function'), []);
-  const finish = () => (calls.push('finish'), { verdict: 'valid' as const });
-  const streaming = { name: 'streaming', start: () => (calls.push('start'), { observe() {}, finish }) };
-  expect(await reasonsOf(() => 0, f, [judge, streaming])).toEqual([]);
-  expect(calls).toEqual(['start', 'function', 'finish']);
-});
+it.each(['read', 'drain'])(
+  'the runner calls a checker only once if the checker accepts the first %s',
+  async (f) => {
+    const calls: string[] = [];
+    const judge = (): string[] => (calls.push('function'), []);
+    const finish = () => (calls.push('finish'), { verdict: 'valid' as const });
+    const streaming = { name: 'streaming', start: () => (calls.push('start'), { observe() {}, finish }) };
+    expect(await reasonsOf(() => 0, f, [judge, streaming])).toEqual([]);
+    expect(calls).toEqual(['start', 'function', 'finish']);
+  },
+);
 
 it('the runner keeps the first report of a stateful checker', async () => {
   const reported = new Set<string>();

@@ -22,19 +22,22 @@ class OneNode extends ScriptedEnvironment {
 it.each([
   [['kill'], 'unknown'],
   [['kill', 'sequence-restarts'], 'valid'],
-])('a run whose lease is shorter than a kill of the only node, with the faults %j, is %s', async (faults, verdict) => {
-  const [cluster, store] = [new OneNode(), new MemoryStore('lock')];
-  const { results } = await runInMemory({
-    nodes: ['n1'],
-    workload: workloads.lock({ leaseMs: 1500 }),
-    makeEnvironment: () => Promise.resolve(cluster),
-    client: clientOf((node, operation) =>
-      cluster.down.has(node) ? { type: 'fail' } : store.apply(operation),
-    ),
-    nemesis: nemesis({ faults }),
-    timeLimitSeconds: 30,
-    concurrency: 3,
-    ratePerSecond: 100,
-  });
-  expect(results.rules).toContainEqual(expect.objectContaining({ name: 'exposure', verdict }));
-});
+])(
+  'a run whose lease is shorter than a kill of the only node, with the faults %j, is %s',
+  async (faults, verdict) => {
+    const [cluster, store] = [new OneNode(), new MemoryStore('lock')];
+    const { results } = await runInMemory({
+      nodes: ['n1'],
+      workload: workloads.lock({ leaseMs: 1500 }),
+      makeEnvironment: () => Promise.resolve(cluster),
+      client: clientOf((node, operation) =>
+        cluster.down.has(node) ? { type: 'fail' } : store.apply(operation),
+      ),
+      nemesis: nemesis({ faults }),
+      timeLimitSeconds: 30,
+      concurrency: 3,
+      ratePerSecond: 100,
+    });
+    expect(results.rules).toContainEqual(expect.objectContaining({ name: 'exposure', verdict }));
+  },
+);

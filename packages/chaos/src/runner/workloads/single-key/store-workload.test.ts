@@ -51,13 +51,16 @@ describe.each([
     [{ operationsPerKey: 10_000 }, undefined, 8],
     [{ keys: 1 }, undefined, 1],
     [{}, 1, 1],
-  ])('uses only the number of keys set by the options %j or by the run (%s), even when a write stalls', (options, keys, expected) => {
-    const { state, next, many } = clientsOf(workload, options, keys);
-    while (next(0).f === read);
-    state.timeMs = 1000;
-    const operations = many('operationsPerKey' in options ? 2000 : 50);
-    expect(new Set(operations.map(({ key }) => key)).size).toBe(expected);
-  });
+  ])(
+    'uses only the number of keys set by the options %j or by the run (%s), even when a write stalls',
+    (options, keys, expected) => {
+      const { state, next, many } = clientsOf(workload, options, keys);
+      while (next(0).f === read);
+      state.timeMs = 1000;
+      const operations = many('operationsPerKey' in options ? 2000 : 50);
+      expect(new Set(operations.map(({ key }) => key)).size).toBe(expected);
+    },
+  );
 
   it('stops writing to a key and only reads it once a write to it has stalled', () => {
     const { state, next, many } = clientsOf(workload);

@@ -20,16 +20,13 @@ async function judged(seed: number, spoil?: Spoil, operations = 500): Promise<Ke
 }
 
 describe('the check of revisions', () => {
-  it.each([1, 2, 3, 4])(
-    'finds no violation on a correct server, with seed %i',
-    async (seed) => {
-      const results = await judged(seed);
-      expect(results?.violations).toEqual([]);
-      expect(results).toMatchObject({ verdict: 'valid' });
-      expect(results?.revisions).toBeGreaterThan(100);
-      expect(results?.leaseEnds).toBeGreaterThan(0);
-    },
-  );
+  it.each([1, 2, 3, 4])('finds no violation on a correct server, with seed %i', async (seed) => {
+    const results = await judged(seed);
+    expect(results?.violations).toEqual([]);
+    expect(results).toMatchObject({ verdict: 'valid' });
+    expect(results?.revisions).toBeGreaterThan(100);
+    expect(results?.leaseEnds).toBeGreaterThan(0);
+  });
 
   it('attributes changes to their operations even if answers were lost', async () => {
     const random = new SeededRandom(5);

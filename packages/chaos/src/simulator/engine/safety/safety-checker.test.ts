@@ -359,12 +359,15 @@ describe('committed-on-quorum', () => {
     [2, 1, null],
     [1, 1, 'committed-on-quorum'],
     [2, 0, 'committed-on-quorum'],
-  ])('takes into account what a voter stored during its startup: entry %i of term %i', (index, term, violation) => {
-    cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
-    cluster.lead('n1', { term: 1, log, durable: 2 });
-    cluster.watch.storedWhileStarting('n2', index, term);
-    expect(cluster.see('n1', { commit: 2 })).toBe(violation);
-  });
+  ])(
+    'takes into account what a voter stored during its startup: entry %i of term %i',
+    (index, term, violation) => {
+      cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
+      cluster.lead('n1', { term: 1, log, durable: 2 });
+      cluster.watch.storedWhileStarting('n2', index, term);
+      expect(cluster.see('n1', { commit: 2 })).toBe(violation);
+    },
+  );
 
   it('counts a voter that has compacted the entry into a snapshot', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
@@ -609,10 +612,13 @@ describe('state-order', () => {
   it.each([
     [9, null],
     [8, 'state-order'],
-  ])('checks a log that begins at entry 10 against a snapshot at index %i that is being restored', (restoring, violated) => {
-    const node = { term: 1, commit: 9, firstStored: 10, baseTerm: 1, log: [], durable: 9, applied: 2 };
-    expect(cluster.see('n1', { ...node, restoring })).toBe(violated);
-  });
+  ])(
+    'checks a log that begins at entry 10 against a snapshot at index %i that is being restored',
+    (restoring, violated) => {
+      const node = { term: 1, commit: 9, firstStored: 10, baseTerm: 1, log: [], durable: 9, applied: 2 };
+      expect(cluster.see('n1', { ...node, restoring })).toBe(violated);
+    },
+  );
 
   it('allows equal indexes, and a received snapshot that is being installed', () => {
     expect(cluster.see('n1', { ...baseline, snapshot: 4, applied: 4, commit: 4 })).toBeNull();

@@ -31,14 +31,17 @@ sh -c "$2" sh "$1/forbids" ${LIBRARY} "$1/allows/copy"`;
   },
 );
 
-it.runIf(HAS_FAKETIME)('with the patched library, a signal handler that interrupts a wait sees the faked time', async () => {
-  // Without PERL_SIGNALS, Perl would call the handler only after the wait.
-  const program =
-    '$SIG{ALRM} = sub { $seen = time }; alarm 1; select undef, undef, undef, 60; print time - $seen, " ", $seen';
-  const { output } = await runInFolder(`copy=$(sh -c "$2" sh "$1" ${LIBRARY} "$1/other")
+it.runIf(HAS_FAKETIME)(
+  'with the patched library, a signal handler that interrupts a wait sees the faked time',
+  async () => {
+    // Without PERL_SIGNALS, Perl would call the handler only after the wait.
+    const program =
+      '$SIG{ALRM} = sub { $seen = time }; alarm 1; select undef, undef, undef, 60; print time - $seen, " ", $seen';
+    const { output } = await runInFolder(`copy=$(sh -c "$2" sh "$1" ${LIBRARY} "$1/other")
 PERL_SIGNALS=unsafe LD_PRELOAD=$copy FAKETIME=+1000 perl -e '${program}'`);
-  const [lag, seen = 0] = output.split(' ').map(Number);
-  expect(lag).toBeLessThan(500);
-  // Check that the offset was applied, since there would also be no lag if the library had not loaded at all.
-  expect(seen - Date.now() / 1000).toBeGreaterThan(500);
-});
+    const [lag, seen = 0] = output.split(' ').map(Number);
+    expect(lag).toBeLessThan(500);
+    // Check that the offset was applied, since there would also be no lag if the library had not loaded at all.
+    expect(seen - Date.now() / 1000).toBeGreaterThan(500);
+  },
+);

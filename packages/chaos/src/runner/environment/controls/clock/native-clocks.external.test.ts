@@ -146,10 +146,13 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME && has('erl'))('the wall clock of 
 });
 
 describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native program', () => {
-  it.runIf(has('python3'))('can be controlled without affecting timed waits on the monotonic clock', async () => {
-    const { ask } = await startTimeServers(timedWait, ['clock']);
-    expect((await ask(0)).time).toBeGreaterThanOrEqual(0.2);
-  });
+  it.runIf(has('python3'))(
+    'can be controlled without affecting timed waits on the monotonic clock',
+    async () => {
+      const { ask } = await startTimeServers(timedWait, ['clock']);
+      expect((await ask(0)).time).toBeGreaterThanOrEqual(0.2);
+    },
+  );
 
   it('jumps and drifts on one node, and the fault is confirmed even though the system has no status', async () => {
     const { environment, ask } = await startTimeServers({}, ['clock'], 2);
@@ -232,15 +235,18 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     },
   );
 
-  it.runIf(has('python3'))("is controlled without dropping the runner's own PYTHONPATH and LD_PRELOAD", async () => {
-    vi.stubEnv('PYTHONPATH', '/own');
-    vi.stubEnv('LD_PRELOAD', 'libm.so.6');
-    onTestFinished(() => void vi.unstubAllEnvs());
-    const { ask } = await startTimeServers(python, ['clock']);
-    const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
-    expect(variables).toMatch(/PYTHONPATH=[^=]*\/own/);
-    expect(variables).toMatch(/LD_PRELOAD=[^=]* libm\.so\.6/);
-  });
+  it.runIf(has('python3'))(
+    "is controlled without dropping the runner's own PYTHONPATH and LD_PRELOAD",
+    async () => {
+      vi.stubEnv('PYTHONPATH', '/own');
+      vi.stubEnv('LD_PRELOAD', 'libm.so.6');
+      onTestFinished(() => void vi.unstubAllEnvs());
+      const { ask } = await startTimeServers(python, ['clock']);
+      const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
+      expect(variables).toMatch(/PYTHONPATH=[^=]*\/own/);
+      expect(variables).toMatch(/LD_PRELOAD=[^=]* libm\.so\.6/);
+    },
+  );
 
   const behind = (script: string): Partial<SystemDefinition> => ({
     command: (node) => ['sh', '-c', script, 'sh', ...timeServerCommand(node)],
@@ -270,18 +276,24 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
       behind('[ -z "$LD_PRELOAD" ] && exec "$@"; python3 -c "import threading; threading.Event().wait()"'),
       /n\d deadlocked with libfaketime/,
     ],
-  ] as const)('is left alone if libfaketime cannot be used, and the node still runs: %s', async ([, program, system, reason], { skip }) => {
-    skip(!has(program));
-    const { environment } = await startTimeServers(system, ['clock']);
-    expect(await clockJump.unsupported?.(environment)).toMatch(reason);
-    expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
-  });
+  ] as const)(
+    'is left alone if libfaketime cannot be used, and the node still runs: %s',
+    async ([, program, system, reason], { skip }) => {
+      skip(!has(program));
+      const { environment } = await startTimeServers(system, ['clock']);
+      expect(await clockJump.unsupported?.(environment)).toMatch(reason);
+      expect(environment.caveats).toHaveLength(/started again|deadlocked/.test(reason.source) ? 1 : 0);
+    },
+  );
 
-  it.runIf(has('redis-server'))('is left alone if controlling it would prevent Redis from starting', async () => {
-    const { environment } = await startTimeServers(redis, ['clock']);
-    // Later versions of libfaketime work with jemalloc, so the fault may also be supported.
-    expect((await clockJump.unsupported?.(environment)) ?? 'jemalloc').toContain('jemalloc');
-  });
+  it.runIf(has('redis-server'))(
+    'is left alone if controlling it would prevent Redis from starting',
+    async () => {
+      const { environment } = await startTimeServers(redis, ['clock']);
+      // Later versions of libfaketime work with jemalloc, so the fault may also be supported.
+      expect((await clockJump.unsupported?.(environment)) ?? 'jemalloc').toContain('jemalloc');
+    },
+  );
 
   it('is not touched if the run does not ask for the clock facility', async () => {
     const { environment, ask } = await startTimeServers();
@@ -303,16 +315,19 @@ describe.runIf(HAS_NAMESPACES && HAS_TIME_NAMESPACES)('clock-shift', () => {
     return () => clockShift.stop(state, context);
   }
 
-  it.runIf(has('python3'))('moves the monotonic clock that the program reads, until the fault ends', async () => {
-    const { environment, ask } = await startTimeServers(python);
-    const before = (await ask(0)).uptime;
-    const stop = await shift(environment);
-    expect((await ask(0)).uptime).toBeGreaterThan(before + SECONDS);
-    const { pid } = await ask(0);
-    await stop();
-    expect(existsSync(`/proc/${pid}`)).toBe(false);
-    expect((await ask(0)).uptime).toBeLessThan(before + SECONDS);
-  });
+  it.runIf(has('python3'))(
+    'moves the monotonic clock that the program reads, until the fault ends',
+    async () => {
+      const { environment, ask } = await startTimeServers(python);
+      const before = (await ask(0)).uptime;
+      const stop = await shift(environment);
+      expect((await ask(0)).uptime).toBeGreaterThan(before + SECONDS);
+      const { pid } = await ask(0);
+      await stop();
+      expect(existsSync(`/proc/${pid}`)).toBe(false);
+      expect((await ask(0)).uptime).toBeLessThan(before + SECONDS);
+    },
+  );
 
   it.runIf(has('etcd'))('works on a Go program', async () => {
     await shift((await startTimeServers(etcd())).environment);

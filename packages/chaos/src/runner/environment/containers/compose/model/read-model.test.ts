@@ -20,10 +20,13 @@ services:
 it.each([
   "'include' does not match any of the regexes: '^x-'",
   "In file './compose.yml', services 'include' must be a mapping not an array.",
-])('readModel says that `include` needs a newer Compose if an older version fails with: %s', async (refusal) => {
-  const cli = { run: () => Promise.reject(new Error(refusal)) };
-  await expect(readModel(cli, [fileURLToPath(import.meta.url)], [])).rejects.toMatchObject({
-    code: 'environment_unavailable',
-    message: expect.stringContaining('Compose 2.20 or later') as unknown,
-  });
-});
+])(
+  'readModel says that `include` needs a newer Compose if an older version fails with: %s',
+  async (refusal) => {
+    const cli = { run: () => Promise.reject(new Error(refusal)) };
+    await expect(readModel(cli, [fileURLToPath(import.meta.url)], [])).rejects.toMatchObject({
+      code: 'environment_unavailable',
+      message: expect.stringContaining('Compose 2.20 or later') as unknown,
+    });
+  },
+);
