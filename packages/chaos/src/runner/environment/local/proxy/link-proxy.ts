@@ -37,8 +37,12 @@ export class LinkProxy {
   readonly #resetsNew: () => boolean;
   readonly #server: Server;
   readonly #connections = new Set<Connection>();
-  /** Accepted while the link was cut, or while the destination's queue was full. */
+  /** Accepted while the link was cut. */
   readonly #held = new Set<Socket>();
+  /** Accepted while the destination was paused and its queue was full. */
+  readonly #queued = new Set<Socket>();
+  /** For each socket that is still connecting to the destination, the accepted socket that waits for it. */
+  readonly #attempts = new Map<Socket, Socket>();
   /** Every open socket, on either side. */
   readonly #sockets = new Set<Socket>();
 
@@ -67,13 +71,19 @@ export class LinkProxy {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** To be called after a channel was opened or closed, and after the destination was resumed. */
+  /** To be called after a channel was opened or closed. */
   changed(): void {
     for (const connection of this.#connections) connection.resetIfHealed();
     if (!this.#channels.forward.isOpen()) return;
     const held = [...this.#held];
     this.#held.clear();
     for (const socket of held) this.#dial(socket);
+  }
+
+  /** To be called after the destination was paused or resumed. */
+  pauseChanged(): void {
+    if (this.#destination.state === 'running') return this.#dialQueued();
+    for (const [dialled, dialling] of this.#attempts) this.#queueIfDropped(dialling, dialled);
   }
 
   /** Resets the connections that are open, and returns their number. */
@@ -101,26 +111,33 @@ export class LinkProxy {
     return socket.once('close', () => {
       this.#sockets.delete(socket);
       this.#held.delete(socket);
+      this.#queued.delete(socket);
+      this.#attempts.delete(socket);
     });
   }
 
-  #dial(dialling: Socket, giveUpAtMs = performance.now() + STARTUP_MS): void {
+  /** Returns the socket to the destination, unless the connection has to wait or is reset. */
+  #dial(dialling: Socket, giveUpAtMs = performance.now() + STARTUP_MS): Socket | undefined {
     this.wasDialled = true;
-    if (dialling.destroyed) return;
+    if (dialling.destroyed) return undefined;
     const { forward, backward } = this.#channels;
     if (!forward.isOpen()) {
       // TCP retransmits a lost SYN, so the connection is established when the link heals.
       forward.carried.lost += SYN_BYTES;
       forward.onLoss?.();
       this.#held.add(dialling);
-      return;
+      return undefined;
     }
-    if (this.#resetsNew()) return backward.isOpen() ? reset(dialling) : void this.#held.add(dialling);
+    if (this.#resetsNew()) {
+      if (backward.isOpen()) reset(dialling);
+      else this.#held.add(dialling);
+      return undefined;
+    }
     const { host, port, hasListened, state } = this.#destination;
-    if (state === 'full') return void this.#held.add(dialling);
+    if (state === 'full') return void this.#queued.add(dialling);
     const dialled = this.#track(connect({ host, port, allowHalfOpen: true, noDelay: true }));
-    if (state === 'paused')
-      setTimeout(() => this.#holdIfDropped(dialling, dialled), DROPPED_AFTER_MS).unref();
+    this.#attempts.set(dialled, dialling);
+    if (state === 'paused') this.#queueIfDropped(dialling, dialled);
     const refused = (): void => {
       if (!backward.isOpen()) this.#held.add(dialling);
       else if (hasListened || performance.now() > giveUpAtMs) reset(dialling);
@@ -129,6 +146,7 @@ export class LinkProxy {
     dialled.once('error', refused);
     dialled.once('connect', () => {
       dialled.off('error', refused);
+      this.#attempts.delete(dialled);
       this.#destination.hasListened = true;
       if (dialling.destroyed) return reset(dialled);
       const connection: Connection = new Connection(dialling, dialled, this.#channels, () =>
@@ -136,6 +154,7 @@ export class LinkProxy {
       );
       this.#connections.add(connection);
     });
+    return dialled;
   }
 
   /**
@@ -143,10 +162,28 @@ export class LinkProxy {
    * whose queue is full stay pending for minutes, so a script that forgets to stop its system would never end. The
    * proxy therefore gives up such an attempt, and holds the connection until the node is resumed.
    */
-  #holdIfDropped(dialling: Socket, dialled: Socket): void {
-    if (!dialled.connecting || this.#destination.state === 'running') return;
-    dialled.destroy();
-    this.#destination.state = 'full';
-    if (!dialling.destroyed) this.#held.add(dialling);
+  #queueIfDropped(dialling: Socket, dialled: Socket): void {
+    setTimeout(() => {
+      if (!dialled.connecting || this.#destination.state === 'running') return;
+      dialled.destroy();
+      this.#destination.state = 'full';
+      if (!dialling.destroyed) this.#queued.add(dialling);
+    }, DROPPED_AFTER_MS).unref();
+  }
+
+  /** One at a time, because a burst would overflow the node's queue again, and so would each of its retransmissions. */
+  #dialQueued(): void {
+    for (const dialling of this.#queued) {
+      if (this.#destination.state !== 'running') return;
+      this.#queued.delete(dialling);
+      const dialled = this.#dial(dialling);
+      if (dialled === undefined) continue;
+      const next = (): void => {
+        dialled.off('connect', next).off('close', next);
+        this.#dialQueued();
+      };
+      dialled.once('connect', next).once('close', next);
+      return;
+    }
   }
 }

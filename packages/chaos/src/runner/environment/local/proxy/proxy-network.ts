@@ -61,10 +61,9 @@ export class ProxyNetwork {
   }
 
   setPaused(node: string, isPaused: boolean): void {
-    const destinations = this.#destinations.get(node) ?? [];
-    const wasFull = destinations.some(({ state }) => state === 'full');
-    for (const destination of destinations) destination.state = isPaused ? 'paused' : 'running';
-    if (wasFull) this.#changed();
+    for (const destination of this.#destinations.get(node) ?? [])
+      destination.state = isPaused ? 'paused' : 'running';
+    for (const [proxy, { to }] of this.#links) if (to === node) proxy.pauseChanged();
   }
 
   /** Cuts exactly these links. */
