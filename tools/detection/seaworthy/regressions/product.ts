@@ -25,7 +25,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: 'chaos/src/seaworthy/simulation/site/site-trial.heavy.test.ts',
-    test: 'passes within the bounds of the manual',
+    test: 'time bounds with',
     failure: 'a failover after the leader crashed took more than',
   },
   {
@@ -39,7 +39,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: 'core/src/node/forwarded-proposals.test.ts',
-    test: 'answers both proposals',
+    test: 'two forwarded proposals are both settled',
     failure: "expected [ 'second ok' ] to",
   },
   {
@@ -67,7 +67,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/peer-addresses.test.ts`,
-    test: 'keeps a listed peer that is not a member',
+    test: 'keeps accepting a listed peer that is not a member',
     failure: "expected [ 'n1' ] to",
   },
   {
@@ -105,7 +105,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       { file: `${MEMBERSHIP}/stale-data-check.ts`, find: 'lacks(logState, acknowledged) ||', replace: '' },
     ],
     testFile: `${MEMBERSHIP}/stale-data-check.test.ts`,
-    test: 'log is longer than the one it acknowledged',
+    test: 'log is longer than it acknowledged',
     failure: 'instead of rejecting',
   },
   {
@@ -119,7 +119,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/judge-peer.test.ts`,
-    test: 'log is longer than the one it acknowledged',
+    test: 'log is longer than the peer acknowledged',
     failure: "to be 'outdated'",
   },
   {
@@ -133,7 +133,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${MEMBERSHIP}/load-identity.test.ts`,
-    test: 'does not make a founder of a node',
+    test: 'still waiting to join into a founder',
     failure: 'to be null',
   },
   {
@@ -189,7 +189,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: 'kv-server/src/service/kv-service.test.ts',
-    test: 'removes its log time from a write that it forwards',
+    test: 'removes the log time from a write that it stamped',
     failure: '[ 3, 500 ]',
   },
   {
@@ -203,7 +203,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: 'storage-fs/src/damage.test.ts',
-    test: 'never causes a repaired log to understate its old end',
+    test: 'never makes a repaired log underestimate',
     failure: '[ 10 ]',
   },
   {
@@ -223,7 +223,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: SCRIPTS,
-    test: 'removed before it received an entry',
+    test: 'removed before it received its first entry',
     failure: 'n2 stops',
   },
   {
@@ -293,7 +293,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
-    test: 'lists no users',
+    test: 'refuses to list users',
     failure: "expected 'ok'",
   },
   {
@@ -304,7 +304,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
       { file: `${SERVICE}/auth/accounts.ts`, find: "'set-user', true)", replace: "'set-user')" },
     ],
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
-    test: 'learns only by catching up',
+    test: 'learns the current password only by catching up',
     failure: "expected 'permission_denied'",
   },
   {

@@ -30,7 +30,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${KEYS}/checker/check-keys.test.ts`,
-    test: 'not to an equal move that got no answer',
+    test: 'not to an identical move that got no answer',
     failure: 'equal []',
   },
   {
@@ -72,7 +72,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: `${ENGINE}/safety/safety-checker.test.ts`,
-    test: 'to give it an identity, once',
+    test: 'to give the cluster an identity, but only once',
     failure: "'one-birth' to be null",
   },
   {
@@ -114,7 +114,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: SCRIPTS,
-    test: 'let the only founder join the others',
+    test: 'make the sole founding node rejoin the others',
     failure: 'committed-durable',
   },
   {
@@ -173,12 +173,12 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     edits: [
       {
         file: `${ENGINE}/world/simulated-node.ts`,
-        find: 'lock still held.\n    this.#hasEnded = true;',
-        replace: 'lock still held.',
+        find: 'still holds the lock.\n    this.#hasEnded = true;',
+        replace: 'still holds the lock.',
       },
     ],
     testFile: SCRIPTS,
-    test: 'gave up on a slow disk',
+    test: 'timed out on a slow disk',
     failure: 'n1 ended by itself',
   },
   {
@@ -192,7 +192,7 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
       },
     ],
     testFile: SCRIPTS,
-    test: 'may lack a damaged snapshot',
+    test: 'already set its damaged snapshot aside',
     failure: 'snapshot',
   },
 ];
