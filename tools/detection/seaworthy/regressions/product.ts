@@ -209,7 +209,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
   {
     ...plantedBug('removed-learner-never-hears'),
     testFile: SCRIPTS,
-    test: 'removed as a learner while it was cut off',
+    test: 'removed as a learner during a partition',
     failure: 'n2 stops',
   },
   {
@@ -279,7 +279,7 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
   {
     ...plantedBug('deposed-leader-denies'),
     testFile: `${SERVICE}/auth/rights-in-flight.test.ts`,
-    test: 'denies no write',
+    test: 'does not deny a write for lack of rights',
     failure: "expected [ 'unauthenticated'",
   },
   {
