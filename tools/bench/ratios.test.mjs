@@ -66,7 +66,7 @@ describe('compareWithOther', () => {
   });
 });
 
-describe('compareWithOther, of a quiet cluster', () => {
+describe('compareWithOther, for a quiet cluster,', () => {
   const compare = (changes) => {
     const release = { percent: 2, MiB: 200, p50: 1, errors: 0 };
     const systems = { seaworthy: { ...release, ...changes }, other: release };
@@ -123,7 +123,7 @@ describe('compareWithTargets', () => {
   it.each([
     [0, true],
     [1, false],
-  ])('names the version of etcd, and with %d errors reports reached: %s', (errors, reached) => {
+  ])('counts a target as reached only if there are no errors (errors: %d, reached: %s)', (errors, reached) => {
     const measured = new Rounds();
     const shape = 'etcdctl check perf --load l';
     measured.add(shape, { name: 'seaworthy' }, { slowestMs: 100, errors });

@@ -104,7 +104,7 @@ describe('a launched bundle', () => {
     expect(launch()).toEqual(printing('false false true'));
   });
 
-  it('fails with the same exit codes as an ES module, and its stack trace names the function and the line', async () => {
+  it('fails with the same exit codes as an ES module, and with a readable stack trace', async () => {
     await build(`function broken() { throw new Error('no'); } await null; broken();`);
     const { status, stderr } = launch();
     expect(status).toBe(1);
@@ -133,7 +133,7 @@ describe('the bundled porcupine', () => {
     expect(check('--model', 'kv', '--workers', '2')).toMatchObject({ status: 1, stderr: '' });
   });
 
-  it("recognizes the ILLEGAL that a user's model imports", () => {
+  it("recognizes the constant ILLEGAL when a user's model imports it", () => {
     const model = `import { ILLEGAL } from '${new URL('porcupine/dist/index.js', PACKAGES)}';
       export default { name: 'none', init: () => 0, step: () => ILLEGAL, readInput: () => 0, readOutput: () => 0 };`;
     expect(check('--model', write('model.mjs', model))).toMatchObject({ status: 1, stderr: '' });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { SHORT_CASES } from './nightly-programs.test.support.ts';
 
-it('every target that runs nightly has a short case that checks that it still works', () => {
+it('every nightly target has a short test case', () => {
   const targets = ['.ci/run', '.github/workflows/nightly.yml'].flatMap(
     (file) =>
       readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8').match(

@@ -108,7 +108,7 @@ describe.skipIf(process.platform === 'win32')('the stages of CI', () => {
     expect(steps.filter((step) => !listed.some((file) => runs(step, file)))).toEqual([]);
   });
 
-  it('run every test file for a tag, and every step except the steps of the stage "release"', () => {
+  it('run every test file for a tag, and skip only the stage "release"', () => {
     expect(read('.github/workflows/release.yml')).toContain('uses: ./.github/workflows/ci.yml');
     expect(filesLeftOutBy(stagesOfTag)).toEqual([]);
     expect(stepsLeftOutBy(stagesOfTag)).toEqual(namesOfSteps(['release']));

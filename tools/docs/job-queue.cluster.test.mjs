@@ -27,7 +27,7 @@ function leader() {
   return [...output.matchAll(/(\w) is leader in term (\d+)/g)].sort((x, y) => y[2] - x[2])[0]?.[1];
 }
 
-it('the job queue loses and repeats nothing when its leader is killed and returns with an empty disk', async () => {
+it('the job queue neither loses nor repeats a job when its leader is killed and loses its disk', async () => {
   directory = await mkdtemp(join(tmpdir(), 'seaworthy-job-queue-'));
   const port = await freeBasePort(3, 100);
   const options = { cwd: directory, env: { ...process.env, PORT: String(port) } };

@@ -84,7 +84,7 @@ it('the page on the state machine lists its folders', () => {
   expect(listed).toEqual(folders.map(({ name }) => name).sort());
 });
 
-it('every file that the page on adding things names exists in the folder that the page named before it', () => {
+it('the page on adding things names only files that exist', () => {
   const missing = [];
   let folder = '';
   for (const span of codeSpans(ManualPage.read('internals/adding-things.md').text)) {

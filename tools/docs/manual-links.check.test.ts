@@ -102,7 +102,7 @@ describe('the manual', () => {
     ).toEqual([]);
   });
 
-  it('has the pages that source and configuration refer to', () => {
+  it('contains every page that the source and configuration files refer to', () => {
     const sources = files.filter((file) => !/\.(?:md|png|xz|gz)$|\/testdata\//.test(file));
     const mention = /(?<![\w-])(?:docs|packages\/porcupine\/proofs)\/[\w/-]+\.md(?:#[\w-]+)?/g;
     const broken = (file: string): string[] =>

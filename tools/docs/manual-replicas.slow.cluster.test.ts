@@ -69,7 +69,7 @@ describe.concurrent('the guides to replicas', () => {
     expect(await counted(node(['counter.mjs', 'a']))).toBe('4');
   });
 
-  it('show an HTTP counter that gives the documented answers, also after a kill and after the fix', async () => {
+  it('show an HTTP counter that gives the documented answers at each step of the tutorial', async () => {
     const folder = await tutorialFolder('service', MACHINE);
     const ports = await freePorts(6);
     const withPorts = (text: string): string =>
@@ -112,7 +112,7 @@ describe.concurrent('the guides to replicas', () => {
     await request(afterRestart);
   });
 
-  it('show a test that finds the bug with the documented output, and passes once the bug is fixed', async () => {
+  it('show a test that finds the documented bug, and passes once the bug is fixed', async () => {
     const test = async (name: string, machine: string): Promise<{ code: number | null; output: string }> => {
       const program = node(
         ['--input-type=module', '--eval', MACHINE_TEST],
@@ -177,7 +177,7 @@ describe.concurrent('the guides to replicas', () => {
     expect(await run(IMPORT_SIMULATE + classes + UPGRADE_TEST)).toEqual({ code: 0, output: '' });
   });
 
-  it('show how to upgrade three processes one by one, after which a downgrade is refused', async () => {
+  it('show how to upgrade three processes one by one', async () => {
     // Each line of input is a call, whose result or error code is printed.
     const calls = `const { createInterface } = await import('node:readline');
       createInterface(process.stdin).on('line', (line) =>

@@ -69,7 +69,7 @@ async function follow(
 }
 
 it.skipIf(!HAS_ETCD || !HAS_NAMESPACES)(
-  "the runner's tutorial finds a stale read in etcd, shrinks the run, and passes once the client is corrected",
+  "the runner's tutorial finds a stale read in etcd, and passes once the client is corrected",
   async () => {
     const project = await mkdtemp(join(tmpdir(), 'seaworthy-tutorial-'));
     onTestFinished(() => rm(project, { recursive: true }));

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 const MAIN = fileURLToPath(new URL('../../packages/replica/examples/sqlite/main.mjs', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
-it('the SQLite example has each row exactly once after a kill, after restoring a snapshot, and after a lost disk', async ({
+it('the SQLite example keeps each row exactly once through a kill, a snapshot restore and the loss of a disk', async ({
   onTestFinished,
 }) => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-sqlite-'));

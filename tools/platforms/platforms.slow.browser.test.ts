@@ -63,12 +63,12 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
 
   const json = JSON.stringify;
 
-  it('puts, gets, watches and locks with a token, bundled by Vite', async () => {
+  it('works with a token when it is bundled by Vite', async () => {
     const page = await open(allowed, 'Vite');
     expect(await page.evaluate(`useStore(${json(options)}, 'vite')`)).toEqual(EXPECTED);
   });
 
-  it('puts, gets, watches and locks through only a follower and without Symbol.asyncDispose, bundled by esbuild', async () => {
+  it('works without Symbol.asyncDispose when it is bundled by esbuild', async () => {
     // A busy machine can cause an election.
     const { endpoint: follower } = await until('a follower', async () =>
       (await cluster.client.status()).find((status) => status.reachable && status.role === 'follower'),
@@ -123,7 +123,7 @@ describe.skipIf(!existsSync(executablePath))('the client in a page of another or
       expect(await page.evaluate(`${call}.catch((error) => error.code)`)).toBe('unsupported');
   });
 
-  it('is refused if its origin is not allowed, and both the client and the server mention --allowed-origins', async () => {
+  it('is refused with a hint about --allowed-origins if its origin is not allowed', async () => {
     const origin = allowed.replace('localhost', '127.0.0.1');
     const page = await open(origin);
     const attempt = `connect(${json({ ...options, timeoutMs: 300 })})

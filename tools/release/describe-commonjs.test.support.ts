@@ -60,7 +60,7 @@ export function describeCommonJs(installed: () => string, names: Specifiers): vo
       expect(await node('node_modules/typescript/bin/tsc', ...flags)).toBe('');
     });
 
-    it('gives require and import the same objects if Node can require an ES module, and has errors that both forms recognize in any case', async () => {
+    it('gives require and import the same objects if Node can require an ES module', async () => {
       const compare = async (flag: string): Promise<unknown> =>
         JSON.parse(await node('--no-warnings', flag, 'both-forms.js'));
       expect(await compare('--experimental-require-module')).toEqual({

@@ -14,13 +14,13 @@ function hasChecker(file: string | URL): boolean {
   return /\bchecker\s*[:(,}]/.test(readFileSync(file, 'utf8').replaceAll(/\/\/ .*/g, ''));
 }
 
-it('every released program with its own checker has a faulty twin', () => {
+it('every released program with its own checker has a faulty variant that the checker must catch', () => {
   const withChecker = readdirSync(PROGRAMS, { recursive: true, encoding: 'utf8' })
     .filter((file) => /^\d.*\.[cm]?[jt]s$/.test(file) && hasChecker(join(PROGRAMS, file)))
     .map((file) => file.replaceAll(sep, '/'));
   expect(new Set(FAULTY_TWINS.map(({ file }) => file))).toEqual(new Set(withChecker));
 });
 
-it('no example of a released manual has its own checker, which would need a faulty twin too', () => {
+it('no example in a released manual has its own checker', () => {
   expect(releasesWith('manual.md').filter((release) => hasChecker(fileOf(release, 'manual.md')))).toEqual([]);
 });

@@ -87,7 +87,7 @@ it('each archive has a hash of its content in its name, since Yarn caches archiv
 });
 
 it.each(MANAGERS)(
-  'the packages install with $name, without a request for them to any registry',
+  'the packages install with $name without being requested from any registry',
   async (manager) => {
     const { name, command, program, run } = manager;
     const { url, asked } = await recordRequests();

@@ -122,7 +122,7 @@ describe.each(Object.entries({ ...HABITS_OF_APPLY, ...HABITS_OF_RESTORE }))(
   (name, habit) => {
     for (const hasResults of [true, false])
       it.concurrent.for(EVENTS)(
-        `restarts after %s, if apply returns ${hasResults ? 'the row' : 'nothing'}`,
+        `restarts after %s (apply returns ${hasResults ? 'the row' : 'nothing'})`,
         (event) => expectRestart(event, habit, hasResults, 'node'),
       );
     for (const runtime of name in HABITS_OF_APPLY ? (['inspected', 'bundled', 'bun'] as const) : [])

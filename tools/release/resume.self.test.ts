@@ -69,7 +69,7 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     ['a.sweep.test.support.ts', ['lint', 'tests', 'sweeps']],
     ['a.test.ts', ['lint', 'tests', 'sweeps']],
   ])(
-    'run again after a change to a nightly test only if they run or lint that test: %s',
+    'run again only if they run or lint the nightly test that changed: %s',
     async (file, expected) => {
       const steps = "check_step lint true; step tests true; run_step 'code sweep' sweeps true";
       await perform(steps);
@@ -78,7 +78,7 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     },
   );
 
-  it('are not remembered as passed if files are uncommitted, or change during a step', async () => {
+  it('are not remembered as passed if files are uncommitted or were changed during a step', async () => {
     await perform(`step tests bash -c '${commit('code.ts')}'`);
     await shell('git reset -q --hard HEAD~1');
     expect(await perform(STEPS)).toEqual(['build', 'tests', 'chaos']);

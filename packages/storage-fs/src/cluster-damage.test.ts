@@ -224,7 +224,7 @@ async function expectEverything(cluster: Cluster, { node }: Member): Promise<voi
 }
 
 it(
-  'a cluster in which every disk is damaged loses no acknowledged write, and recovers whenever that is possible',
+  'a cluster loses no acknowledged write even if every disk is damaged',
   async () => {
     const outcomes: Outcome[] = [];
     for (let seed = 1; seed <= CLUSTERS; seed++)

@@ -11,7 +11,7 @@ const SUBSETS = STATES > 5_000 ? 64 : 8;
 const TIMEOUT_MS = 120_000 + STATES * 30;
 
 it(
-  'the storage keeps what it acknowledged and invents nothing after a power failure at any call, whichever unsynced data survive',
+  'the storage keeps every acknowledged write after a power failure during any file system call',
   async () => {
     let states = 0;
     let points = 0;

@@ -95,7 +95,7 @@ const HARMS: readonly [string, (fileSystem: SimulatedFileSystem, random: SeededR
 ];
 
 describe('a disk that reports success for faulty writes', () => {
-  it.each(HARMS)('is detected when it %s, unless no harm was done', async (_, harm, least) => {
+  it.each(HARMS)('is detected whenever it damages the data: the disk %s', async (_, harm, least) => {
     const { counts, damaged } = await outcomes(harm);
     expect(damaged).toBe(share(300));
     for (const found of counts.keys()) expect(NOTICED).toContain(found);

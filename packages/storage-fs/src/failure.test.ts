@@ -22,7 +22,7 @@ describe('a disk that fails', () => {
     ['write', 'EIO', 'io_failed'],
     ['write', 'EROFS', 'not_writable'],
   ] as const)(
-    'stops the log permanently if %s fails with %s, reports %s, and is never retried',
+    'stops the log permanently if %s fails with %s (error code: %s)',
     async (operation, code, expected) => {
       const fileSystem = new SimulatedFileSystem();
       const { logStore, close } = await load(fileSystem);
@@ -52,7 +52,7 @@ describe('a disk that fails', () => {
     },
   );
 
-  it('does not make the log rely on a mark whose sync failed in an earlier process', async () => {
+  it('does not make the log trust a durability mark that an earlier process failed to sync', async () => {
     // A start syncs the data that it has read, and then writes a mark for them. Make each of these syncs fail in turn.
     for (let failing = 0; failing < 8; failing++) {
       const fileSystem = new SimulatedFileSystem();
@@ -113,7 +113,7 @@ describe('a disk that fails', () => {
     expect((await load(fileSystem)).log.base.index).toBe(100);
   });
 
-  it('makes the log warn early of low space, wait while there is none, and resume when space is freed', async () => {
+  it('makes the log wait while the disk is full, and resume when space is freed', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 20_000 });
     const clock = new VirtualClock();
     const { logStore, close, warnings, isSpaceLow } = await load(fileSystem, { clock });
@@ -178,7 +178,7 @@ describe('a disk that fails', () => {
     expect(closed.filter((path) => /watermark$|\.wal$/.test(path))).toHaveLength(2);
   });
 
-  it('lets the log be closed while it waits for space, which rejects the waiting calls', async () => {
+  it('does not prevent closing the log while the log waits for space', async () => {
     const fileSystem = new SimulatedFileSystem({ capacityBytes: 14_000 });
     const { logStore, close, isSpaceLow } = await load(fileSystem, { clock: new VirtualClock() });
     const calls = Array.from({ length: 60 }, (_, at) =>
@@ -196,7 +196,7 @@ describe('a disk that fails', () => {
     await load(fileSystem);
   });
 
-  it('leaves a new directory that can be opened later, at whatever point the space ran out', async () => {
+  it('leaves a new directory usable, at whatever point of its creation the space ran out', async () => {
     let refused = 0;
     for (let capacityBytes = 0; ; capacityBytes += 64, refused++) {
       const fileSystem = new SimulatedFileSystem({ capacityBytes });

@@ -29,7 +29,7 @@ it('the note makes an update durable with one in-place write', async () => {
   expect(await textOn(disk)).toBe('c');
 });
 
-it('the note has its old or its new contents after a power failure at any point, even if earlier contents are written again', async () => {
+it('the note has either its old or its new contents after a power failure at any point', async () => {
   const steps = ['update b', 'update c', 'write a', 'update d', 'write e', 'write a', 'update f', 'close f'];
   for (let calls = 1, done = 0; done < steps.length; calls++) {
     for (const end of ['crash', 'restart'] as const) {
@@ -103,7 +103,7 @@ it('closing the note removes the temporary files of an earlier crash, even if no
   expect(disk.files()).toEqual([NOTE]);
 });
 
-it('the note keeps its updates, and leaves no temporary file, if a sync fails during closing', async () => {
+it('the note keeps its updates if a sync fails during closing', async () => {
   const { disk, note } = await setUp('a', 'b');
   disk.fail({ operation: 'datasync', code: 'EIO' });
   await note.close();

@@ -78,7 +78,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('9');
   });
 
-  it('is the old or the new version after a power failure at any point, and does not change once a restart has read it', async () => {
+  it('is either the old or the new version after a power failure at any point', async () => {
     let steps = 0;
     for (let finished = false; !finished; steps++) {
       for (const survives of [true, false]) {
@@ -170,7 +170,7 @@ describe('the note', () => {
     expect(await textOf(await openOn(fileSystem))).toBe('last');
   });
 
-  it('does not affect the log or the snapshots, and counts as existing data if the identity file is lost', async () => {
+  it('counts as existing data if the identity file is lost', async () => {
     const fileSystem = await withNote('kept');
     const storage = await load(fileSystem);
     await storage.logStore.append(write(entry(1, 1)));

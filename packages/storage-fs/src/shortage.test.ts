@@ -78,7 +78,7 @@ describe.each([
     },
   );
 
-  it('warns once, acknowledges no write that it could not store, and can still be closed', async () => {
+  it('acknowledges no write that it could not store', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { logStore, isSpaceLow, warnings, close } = await load(fileSystem, { clock });
@@ -123,7 +123,7 @@ describe('snapshots and notes that run short of descriptors', () => {
     },
   );
 
-  it('fail with a retryable error after the wait, and damage nothing', async () => {
+  it('fail with a retryable error if the shortage persists', async () => {
     const fileSystem = new SimulatedFileSystem();
     const clock = new VirtualClock();
     const { snapshotStore, note, scrub, isSpaceLow } = await load(fileSystem, { clock });

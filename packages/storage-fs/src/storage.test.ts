@@ -21,7 +21,7 @@ function image(fileSystem: SimulatedFileSystem): readonly (readonly [string, str
 }
 
 describe('openStorage', () => {
-  it('refuses a directory of another cluster or node, names the owner, and changes nothing', async () => {
+  it('refuses a directory that belongs to another cluster or node', async () => {
     const fileSystem = await used();
     const before = image(fileSystem);
     const cluster = await failureOf(openOn(fileSystem, { clusterId: 'lagoon' }));
@@ -64,7 +64,7 @@ describe('openStorage', () => {
     ['without a checksum', 'seaworthy storage format 1\n{"clusterId":"harbour","nodeId":"n1"}\n'],
     ['of no JSON', 'seaworthy storage format 1\n{\ncrc32 00000000\n'],
     ['edited', 'seaworthy storage format 1\n{"clusterId":"harbour","nodeId":"n1"}\ncrc32 00000000\n'],
-  ])('refuses an identity that is %s', async (_, text) => {
+  ])('refuses a corrupt identity file (%s)', async (_, text) => {
     const fileSystem = await used();
     fileSystem.put(IDENTITY, Buffer.from(text));
     expect(await failureOf(openOn(fileSystem))).toMatchObject({ code: 'corrupt_identity', path: IDENTITY });
@@ -123,7 +123,7 @@ describe('openStorage', () => {
     expect(await failureOf(openOn(fileSystem))).toMatchObject({ code: 'not_writable', cause: { code } });
   });
 
-  it('lets only one caller open the directory at a time, and admits the next after the first has closed it', async () => {
+  it('lets only one caller at a time open the directory', async () => {
     const fileSystem = new SimulatedFileSystem();
     const first = await openOn(fileSystem);
     const failure = await failureOf(openOn(fileSystem));
@@ -144,7 +144,7 @@ describe('openStorage', () => {
     await (await load(fileSystem)).close();
   });
 
-  it('returns a storage that await using closes', async () => {
+  it('returns a storage that is closed at the end of an `await using` block', async () => {
     const fileSystem = new SimulatedFileSystem();
     {
       await using storage = await openOn(fileSystem);
@@ -157,7 +157,7 @@ describe('openStorage', () => {
   it.each([
     ['wal', 'corrupt_log'],
     ['snapshots', 'corrupt_snapshot'],
-  ])('refuses a directory that lost its %s', async (name, code) => {
+  ])('refuses a directory whose subdirectory %s is missing', async (name, code) => {
     const fileSystem = await used();
     const without = new SimulatedFileSystem();
     await without.makeDirectory('/data');

@@ -50,7 +50,7 @@ function isOpen(transport: WebSocketTransport, peer: NodeId, address: string): b
 }
 
 describe('a peer', () => {
-  it('is reached at its address from the options if its address from the cluster configuration fails', async () => {
+  it('is reached at the address from the options if the address from the cluster configuration fails', async () => {
     const b = world.create(B);
     b.setPeers(new Map([[A, null]]));
     await b.start(DEAF);
@@ -67,7 +67,7 @@ describe('a peer', () => {
     expect(isOpen(a, B, given.address)).toBe(true);
   });
 
-  it('is dialled at both addresses in turn until it answers, with one warning for each address', async () => {
+  it('is dialled at its two addresses in turn until it answers', async () => {
     const [there, given] = [await elsewhere(), await elsewhere()];
     let { port } = there;
     const told = await way(() => port);
@@ -87,7 +87,7 @@ describe('a peer', () => {
     await until('the link', () => isOpen(a, B, told.address));
   });
 
-  it('that has moved is reached at the address that it reports when it connects', async () => {
+  it('is reached at the new address that it reports after it has moved', async () => {
     const old = await elsewhere();
     // With this backoff, the next attempt to dial would come long after the test has ended.
     const limits = { minBackoffMs: 600_000, maxBackoffMs: 600_000 };
@@ -105,7 +105,7 @@ describe('a peer', () => {
     await until('the link to where b is', () => isOpen(a, B, formatAddress(b.address())));
   });
 
-  it('that has no configured address is dialled at the address that it reports, unless that address is invalid', async () => {
+  it('is dialled at the address that it reports if no address is configured', async () => {
     const a = world.create(A);
     await a.start(DEAF);
     a.setPeers(new Map([[B, null]]));

@@ -95,7 +95,7 @@ async function* noChunks(): AsyncGenerator<Uint8Array, void, undefined> {
 }
 
 describe('a newcomer', () => {
-  it('is refused until it is a member, keeps retrying harmlessly, and can exchange messages as soon as it is added', async () => {
+  it('is refused until it is added as a member', async () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });
@@ -111,7 +111,7 @@ describe('a newcomer', () => {
     await until('messages both ways', () => d.rounds.includes(1) && a.rounds.includes(2));
   });
 
-  it('is reported to the program of the node that refuses it', async () => {
+  it('causes a warning on the node that refuses it', async () => {
     const a = await start(A);
     await start(D, { peers: { a: a.address } });
     await until('the refusal', () => refusals(a).length > 0);
@@ -130,7 +130,7 @@ describe('a newcomer', () => {
     await until('the link of the newcomer', () => isOpen(d, A));
   });
 
-  it('that has no address can send messages, but sending it a snapshot fails with an explanation', async () => {
+  it('can send messages but cannot receive a snapshot if it has no address', async () => {
     const a = await start(A);
     const d = await start(D, { peers: { a: a.address } });
     a.transport.setPeers(new Map([[D, null]]));
@@ -163,7 +163,7 @@ describe('addresses', () => {
     expect(proxies[1].accepted).toBe(accepted);
   });
 
-  it('that are invalid are reported once and not used', async () => {
+  it('are reported once and not used if they are invalid', async () => {
     const b = await start(B);
     const a = await start(A, { peers: { b: b.address } });
     b.transport.setPeer(A, a.address);
@@ -194,7 +194,7 @@ describe('a member that is removed', () => {
     expect(isOpen(a, B)).toBe(true);
   });
 
-  it('is refused by the other members, keeps retrying harmlessly, and is accepted once it is added back', async () => {
+  it('is refused by the other members until it is added back', async () => {
     const a = await start(A);
     const proxy = await newProxy(a);
     const d = await start(D, { peers: { a: proxy.address } });

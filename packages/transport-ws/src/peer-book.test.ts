@@ -74,7 +74,7 @@ describe('PeerBook', () => {
     expect(peers.knows(A)).toBe(false);
   });
 
-  it('removes a peer whether it came from the options or the configuration, until the configuration lists it again', () => {
+  it('forgets a removed peer until the cluster configuration lists it again', () => {
     const peers = book();
     const told = new Map([[B, 'b:2']]);
     peers.tell(told);

@@ -202,7 +202,7 @@ describe('a transport with connections to its peers', () => {
     expect(proxy.accepted).toBe(1);
   });
 
-  it('sends the messages of one caller as one frame, in order, without waiting for the event loop', async () => {
+  it('sends consecutive messages as one frame, without waiting for the event loop', async () => {
     const world = newWorld();
     const atB = handler();
     const a = await world.start(A, handler());
@@ -231,7 +231,7 @@ describe('a transport with connections to its peers', () => {
 });
 
 describe('a transport that reaches its limits', () => {
-  it('drops messages for a peer that does not read, keeps its memory bounded, and reports the loss at intervals', async () => {
+  it('drops messages for a peer that does not read, so that its memory stays bounded', async () => {
     const limits = { maxFrameBytes: 200_000, maxQueueBytes: 1_000_000, unreachableIntervalMs: 100 };
     const world = newWorld({ limits });
     const atA = handler();
@@ -272,7 +272,7 @@ describe('handshakes over sockets', () => {
   it.each<[string, Partial<WebSocketTransportOptions>, string]>([
     ['another cluster', { clusterId: 'other' }, 'wrong_cluster'],
     ['another secret', { secret: 'wrong' }, 'unauthenticated'],
-  ])('refuse %s on both sides, repeatedly and without harm', async (_what, options, code) => {
+  ])('fail on both sides if the peer has %s', async (_what, options, code) => {
     const world = newWorld({ secret: 'right', limits: { minBackoffMs: 5, maxBackoffMs: 20 } });
     const [atA, atB] = [handler(), handler()];
     const a = await world.start(A, atA);
@@ -416,13 +416,13 @@ describe('createWebSocketTransport', () => {
     ['a time that no timer keeps', { limits: { handshakeTimeoutMs: 2 ** 31 } }, /at most 2147483647 milli/],
     ['a queue smaller than a frame', { limits: { maxQueueBytes: 5 } }, /maxQueueBytes to be at least/],
     ['huge chunks', { limits: { snapshotChunkBytes: 2 ** 30 } }, /snapshotChunkBytes to be at most/],
-  ])('refuses %s', (_what, change, expected) => {
+  ])('refuses invalid options: %s', (_what, change, expected) => {
     const create = (): unknown => createWebSocketTransport({ ...options, ...change });
     expect(create).toThrow(expected);
     expect(create).toThrow(TransportError);
   });
 
-  it('leaves itself out of its peers', async () => {
+  it("leaves the node's own id out of the peers", async () => {
     const transport = createWebSocketTransport({ ...options, peers: new Map([[A, 'localhost:1']]) });
     await transport.start(handler());
     expect(transport.links()).toEqual([]);

@@ -27,7 +27,7 @@ describe('longestStall', () => {
 });
 
 describe('silenceAfter', () => {
-  it('measures from the given moment to the end of the stall, even if a few answers still arrived', () => {
+  it('measures from the given moment to the end of the stall, ignoring a few stray answers', () => {
     expect(silenceAfter(timeline, 1010)).toBe(42);
     expect(silenceAfter(timeline, 1250)).toBe(750);
   });

@@ -7,7 +7,7 @@ import { distantLink } from './distant-link.mjs';
 
 const ROUND_TRIP_MS = 30;
 
-it('a distant link needs one round trip to connect and one for each answer, and forwards the end of the connection', async () => {
+it('a distant link needs one round trip to connect and one for each answer', async () => {
   const echo = createServer((socket) => socket.pipe(socket));
   await once(echo.listen(0, '127.0.0.1'), 'listening');
   const link = await distantLink((echo.address() as AddressInfo).port, () => ROUND_TRIP_MS);

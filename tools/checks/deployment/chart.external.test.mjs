@@ -90,7 +90,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
   });
 
   it.each([true, false])(
-    'does not replace any pod when the number of replicas changes, with followReplicas %s',
+    'does not replace any pod when the number of replicas changes (followReplicas: %s)',
     async (followReplicas) => {
       const [three, five] = await Promise.all([3, 5].map((replicas) => render({ replicas, followReplicas })));
       expect(five.StatefulSet.spec).toEqual({ ...three.StatefulSet.spec, replicas: 5 });
@@ -98,7 +98,7 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     },
   );
 
-  it.each([true, false])('names and labels every object, with followReplicas %s', async (followReplicas) => {
+  it.each([true, false])('names and labels every object (followReplicas: %s)', async (followReplicas) => {
     const commonLabels = { team: 'no', 'app.kubernetes.io/component': 'store' };
     const values = { ...EVERYTHING, followReplicas, fullnameOverride: 'kv', commonLabels };
     const objects = await renderAll(values);

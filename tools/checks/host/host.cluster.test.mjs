@@ -25,7 +25,7 @@ it.each([
   ['porcupine', []],
   ['simulator', []],
   ['runner', ROUTING],
-])('%s leaves globals, prototypes, listeners and coverage as they were', async (use, patched) => {
+])('using the %s makes no unexpected change to globals, prototypes, listeners or coverage', async (use, patched) => {
   const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-host-'));
   onTestFinished(() => rm(cwd, { recursive: true }));
   const env = { ...process.env, NODE_V8_COVERAGE: cwd };

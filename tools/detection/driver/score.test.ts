@@ -23,7 +23,7 @@ it.each<[string, boolean, Run[]]>([
   ['two misses in five', false, [missed, missed]],
   ['a miss and a late run', false, [missed, { ...found, seconds: 181 }]],
   ['a run without a verdict', false, [found, { ...missed, verdict: 'error' }]],
-])('whether a bug with %s passes the scoring: %s', (_, passes, others) => {
+])('the scoring decides whether a bug counts as detected: %s (%s)', (_, passes, others) => {
   expect(scoreAll([found, found, found, ...others])).toMatchObject([{ passes }]);
 });
 
@@ -33,14 +33,14 @@ it.each<[Run['verdict'][], boolean]>([
   [['invalid'], false],
   [['error'], false],
 ])(
-  'whether a correct system with the verdicts %j among twenty runs passes the scoring: %s',
+  'the scoring decides whether twenty runs of a correct system pass (verdicts other than valid: %j, passes: %s)',
   (verdicts, passes) => {
     const runs = Array.from({ length: 20 }, (_, at) => ({ ...valid, verdict: verdicts[at] ?? 'valid' }));
     expect(scoreAll(runs)).toMatchObject([{ passes }]);
   },
 );
 
-it('the table shows, for each subject and each set, the median and the worst time of the runs that caught the bug', () => {
+it('the table shows the median and the worst time that the runs needed to catch a bug', () => {
   const runs = [100, 20, 200, 40].map((seconds) => ({ ...found, seconds }));
   const table = formatTable(scoreAll([...runs, missed, valid]));
   expect(table).toMatch(/^db +3\/5 +70 s +200 s +FAILED$/m);

@@ -40,7 +40,7 @@ describe('a published release', () => {
     expect(parse(published.get('docker/chart/Chart.yaml') ?? '')).toMatchObject({ home: repository });
   });
 
-  it.each(directories)('names the repository in %s, whose README needs no clone', (directory) => {
+  it.each(directories)('links to the repository from the package.json and the README of %s', (directory) => {
     expect(JSON.parse(published.get(`${directory}/package.json`) ?? '')).toMatchObject({
       repository: { url: `git+${repository}.git`, directory },
     });

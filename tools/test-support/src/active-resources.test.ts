@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { activeResources, untilReleased } from './active-resources.ts';
 
-it('untilReleased names a timer, a socket and a child process that are still running, and waits until they end', async () => {
+it('untilReleased names the resources that are still active, and waits until they are released', async () => {
   const timer = setInterval(() => undefined, 60_000);
   const others = activeResources();
   const server = createServer().listen(0, '127.0.0.1');

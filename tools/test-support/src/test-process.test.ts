@@ -10,7 +10,7 @@ it('a TestProcess collects the output and the exit code', async () => {
   expect([child.lines, child.stderr, child.isRunning]).toEqual([['one'], 'two\n', false]);
 });
 
-it('waiting for output fails, and shows the output so far, if the process exits first or cannot start', async () => {
+it('waiting for output fails if the process exits first or cannot start', async () => {
   await expect(node('console.log(6 * 7)').printed(/ready/)).rejects.toThrow(/ended with 0 [^]*\n42/);
   await expect(new TestProcess('./no-such-program').printed(/ready/)).rejects.toThrow('ENOENT');
 });

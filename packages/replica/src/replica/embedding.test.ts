@@ -50,7 +50,7 @@ it('a replica runs queries and leader work in the async contexts of their caller
   expect(seen).toEqual(['ann', 'bob', 'job']);
 });
 
-it('a restarted replica has its previous state as soon as it has started, even without a majority', async () => {
+it('a restarted replica has its previous state immediately, even without a majority', async () => {
   const start = await clusterOf('a', 'b');
   const [a, b] = await Promise.all([start('a'), start('b')]);
   await Promise.all([1, 2, 3].map((command) => a.propose(command, { timeoutMs: 60_000 })));

@@ -7,7 +7,7 @@ it.each([
   [1, 0],
   [2, 1],
 ])(
-  'a member at level 1 learns from the handshake of a cluster at level %i whether it is too old',
+  'a member at level 1 learns from the handshake whether it is too old for the cluster (cluster level: %i)',
   (level, calls) => {
     const hooks = { facts: () => ({}), judge: () => null, onObjection: vi.fn(), answer: vi.fn() };
     const facts = withFormat(hooks, { format: 2, level, newestLevel: 2 }, vi.fn()).facts();

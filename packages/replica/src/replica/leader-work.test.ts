@@ -45,7 +45,7 @@ describe('the work of a leader', () => {
     expect(member.node.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('is not retried through the next leader', async () => {
+  it('does not have its command retried through the next leader', async () => {
     const cluster = await TestCluster.start();
     const starts = watch(cluster);
     const first = await startNumber(cluster, starts, 1);
@@ -63,7 +63,7 @@ describe('the work of a leader', () => {
     expect(await cluster.items()).toEqual(['a', 'b', 'c']);
   });
 
-  it('is not forwarded if the node learns of the next leader before it accepts the command', async () => {
+  it('does not have its command forwarded to the next leader if leadership changes before the node accepts the command', async () => {
     const cluster = await TestCluster.start();
     const first = await startNumber(cluster, watch(cluster), 1);
     await cluster.run(first.propose('a'));

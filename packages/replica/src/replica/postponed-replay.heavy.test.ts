@@ -113,7 +113,7 @@ it.each([
 );
 
 it.each([false, true])(
-  'a restart keeps its first replay if the errors that the machine caught changed nothing (snapshot: %s)',
+  'a restart keeps its first replay if the machine caught only harmless errors (snapshot: %s)',
   async (hasSnapshot) => {
     const start = await withThreeItems({ hasSnapshot });
     const tell = (): void => {
@@ -132,7 +132,7 @@ it.each([false, true])(
 );
 
 it.each([{ hasSnapshot: true }, { hasSnapshot: false }])(
-  "if the results of the first replay differ, a replica shows that replay's state and then repeats the replay (%o)",
+  'a replica repeats its first replay if the results differ from the stored results (%o)',
   async (variant) => {
     const start = await withThreeItems(variant);
     const list = jsonList(quiet);
@@ -184,7 +184,7 @@ for (const [habit, machine] of Object.entries(FORWARD_ONLY))
     },
   );
 
-it('a member replays only once if no digest covers the log, and warns only at that start', async () => {
+it('a member replays its log only once if no digest covers the log', async () => {
   const start = await withThreeItems({ hasDigest: false });
   const onEvent = vi.fn<(event: ReplicaEvent) => void>();
   for (const _ of [1, 2]) {
@@ -257,7 +257,7 @@ it.each([
   ['before', [1, 2, 3]],
   ['after', []],
 ] as const)(
-  'with the replay option, a member applies the log once, %s startReplica resolves, and does not patch process.emit',
+  'with the replay option, a member applies the log once, %s startReplica resolves',
   async (replay, atStart) => {
     const start = await withThreeItems({ hasDigest: false });
     const emit: unknown = Reflect.get(process, 'emit');
@@ -297,7 +297,7 @@ it('a second replay resets a binary machine, without calling its factory again',
 });
 
 it.each([{ snapshotEveryEntries: 1_000 }, { snapshotEveryEntries: 1 }])(
-  'no command is lost if the machine catches the error from a constant that is not initialized yet (%o)',
+  'no command is lost if the machine swallows an error from an uninitialized constant (%o)',
   async (options) => {
     const start = await withThreeItems();
     const machine = catchingList((item) => item * rates.unit);
@@ -342,7 +342,7 @@ it.each<[string, (use: () => void) => void]>([
   await until('the reset and three commands', () => told.length === 4);
 });
 
-it('a member repeats a reset if restore may have caught the error from a constant that is not initialized yet', async () => {
+it('a member repeats a reset if restore may have swallowed an error from an uninitialized constant', async () => {
   const start = await withThreeItems();
   const machine = {
     ...jsonList(() => void replica.status()),

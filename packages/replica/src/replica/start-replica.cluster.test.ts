@@ -85,7 +85,7 @@ function filesOf(directory: string): Record<string, string> {
 }
 
 describe.concurrent('startReplica', () => {
-  it('takes a snapshot on request, reports metrics, and ends the leader work when the replica stops', async (context) => {
+  it('returns a replica that supports snapshots on request, metrics and leader work', async (context) => {
     const { start } = await setUp(context, 'a');
     const stateMachine = new ListMachine();
     const a = await start('a', { stateMachine });
@@ -111,7 +111,7 @@ describe.concurrent('startReplica', () => {
     await expect(a.takeSnapshot()).rejects.toMatchObject({ code: 'stopped' });
   });
 
-  it("runs each command once even if the leader is killed, and lets a stopped member's process exit", async (context) => {
+  it('runs each command once even if the leader is killed', async (context) => {
     const { start, spawn } = await setUp(context);
     const [b, c] = [spawn('b'), spawn('c')];
     const a = await start('a');
@@ -161,7 +161,7 @@ describe.concurrent('startReplica', () => {
     });
   });
 
-  it('joins a running cluster, stops when it is removed, and is refused after that', async (context) => {
+  it('lets a member join a running cluster, and refuses that member after its removal', async (context) => {
     const { start, listOf } = await setUp(context, 'ab');
     const [a, b] = [await start('a'), await start('b')];
     await a.propose(1, PATIENT);
@@ -212,7 +212,7 @@ describe.concurrent('startReplica', () => {
     await expect(started.then(({ closed }) => closed)).rejects.toMatchObject({ code: 'outdated' });
   });
 
-  it('refuses a directory that is in use or belongs to someone else, and leaves it unchanged', async (context) => {
+  it('refuses a directory that is in use or belongs to someone else', async (context) => {
     const { start, directoryOf } = await setUp(context);
     const a = await start('a');
     await expect(start('a')).rejects.toMatchObject({ code: 'locked' });

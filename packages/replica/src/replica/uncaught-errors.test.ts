@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { interceptUncaught } from './uncaught-errors.ts';
 
-it('interceptUncaught intercepts only errors from uninitialized variables, and restores process.emit when the last interception ends', () => {
+it('interceptUncaught intercepts only errors from uninitialized variables', () => {
   const emit = vi.spyOn(process, 'emit').mockReturnValue(false as never);
   onTestFinished(() => emit.mockRestore());
   const [first, second] = [vi.fn(), vi.fn()];

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { Poll } from './poll.ts';
 
-it('a poll repeats its check while the check returns true, runs it within a period of each wake, and never runs it after a stop', () => {
+it('a poll runs its check until the check returns false, and runs it again after a wake', () => {
   const clock = new VirtualClock();
   const times: number[] = [];
   const poll = new Poll(clock, 100, () => times.push(clock.monotonicNow()) < 2);
@@ -23,7 +23,7 @@ it.each([
   ['progress', false, 1],
   ['progress', true, 2],
 ])(
-  'after the event %s, with the option progress set to %s, a poll has run its check %i times',
+  'a poll decides whether an event triggers another check (event: %s, progress option: %s, checks: %i)',
   (type, progress, expected) => {
     const clock = new VirtualClock();
     const listeners = new Set<(event: NodeEvent) => void>();

@@ -152,14 +152,14 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))(
     });
     afterEach(() => void Object.defineProperty(process, 'platform', { value: platform }));
 
-    it('counts as free once the guard is released, even if the process id was reused and the host was renamed', async () => {
+    it("counts as free once the guard is released, even if the owner's process id has been reused", async () => {
       await writeFile(path, JSON.stringify({ ...mine, host: 'renamed' }));
       const held = await lockFile(path);
       await held.release();
       expect(held.weak).toBe(false);
     });
 
-    it("stays held regardless of the lock file's contents, and also excludes a starter that does not know about the guard", async () => {
+    it("stays held regardless of the lock file's contents", async () => {
       const held = await lockFile(path);
       await expect(lockByProcessId(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
       await writeFile(path, '');
@@ -170,7 +170,7 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))(
     it.each([
       ['an earlier release', { guard: undefined }],
       ['a container in a virtual machine', { guard: '', weak: false, boot: 'another', host: 'container' }],
-    ])('respects a holder in %s', async (_, fields) => {
+    ])('is refused while the lock is held by a process in %s', async (_, fields) => {
       await writeFile(path, JSON.stringify({ ...mine, ...fields }));
       await expect(lockFile(path)).rejects.toMatchObject({ code: 'ELOCKED', pid: process.pid });
       await rm(path);
@@ -178,7 +178,7 @@ describe.runIf(process.platform !== 'linux' || existsSync('/usr/bin/perl'))(
     });
 
     it.runIf(existsSync('/bin/ps'))(
-      'replaces the lock of an earlier release whose process id has been reused',
+      "replaces a lock from an earlier release if the owner's process id has been reused",
       async () => {
         await writeFile(path, JSON.stringify({ ...mine, guard: undefined, since: '2020-01-01T00:00:00Z' }));
         const held = await lockFile(path);

@@ -74,7 +74,7 @@ describe('inspectStorage', () => {
     expect(describeInspection(inspection)).toContain('cannot be verified');
   });
 
-  it('reports the last intact entry of a damaged log, from which a start with repair continues', async () => {
+  it('reports the last intact entry of a damaged log, which is where a repair continues', async () => {
     const fileSystem = await smallDirectory('stopped');
     fileSystem.flipBit(SECOND, 1900, 1);
     const { remains, log } = await inspectStorage(DIRECTORY, fileSystem);

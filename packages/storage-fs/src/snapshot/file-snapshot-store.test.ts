@@ -89,7 +89,7 @@ describe('FileSnapshotStore', () => {
     expect(reads).toBeLessThan(9);
   });
 
-  it('verifies the newest snapshot only once during a start, and again on a later call of latest()', async () => {
+  it('verifies the newest snapshot only once during a start', async () => {
     const fileSystem = await withSnapshot();
     const { snapshotStore, logStore } = await openOn(fileSystem, { repair: true });
     const open = vi.spyOn(fileSystem, 'open');
@@ -113,7 +113,7 @@ describe('FileSnapshotStore', () => {
     expect([0, 1000, 2000, 3000, 4000].map((at) => stored[at])).toEqual([0, 1, 2, 3, 4]);
   });
 
-  it('finds the newest snapshot by index and then by term, and keeps the requested number when it prunes', async () => {
+  it('orders snapshots by index and then by term, and keeps the newest snapshots when it prunes', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     for (const each of [meta(10, 2), meta(300, 3), meta(9, 9), meta(300, 4)])
@@ -174,7 +174,7 @@ describe('FileSnapshotStore', () => {
     ],
     ['garbage', (bytes: Uint8Array) => bytes.fill(0xab)],
   ])(
-    'refuses a snapshot that is %s, names the file, and does not fall back to an older snapshot',
+    'refuses a damaged snapshot instead of falling back to an older snapshot: %s',
     async (_, damage) => {
       const fileSystem = await withSnapshot();
       const older = await load(fileSystem);
@@ -217,7 +217,7 @@ describe('FileSnapshotStore', () => {
     ['voters', { ...meta(1), configuration: {} }],
     ['distinct voters', { ...meta(1), configuration: configuration(['a', 'a'].map(nodeId)) }],
     ['node ids', { ...meta(1), configuration: configuration(['no id' as NodeId]) }],
-  ])('refuses to write a snapshot without %s', async (_, wrong) => {
+  ])('refuses to write a snapshot with invalid metadata (it needs %s)', async (_, wrong) => {
     const { snapshotStore } = await load(new SimulatedFileSystem());
     const failure = await failureOf(snapshotStore.write(wrong as unknown as SnapshotMeta, chunksOf()));
     expect(failure.code).toBe('invalid_argument');
@@ -265,7 +265,7 @@ describe('receiving a snapshot', () => {
     expect(await snapshotStore.received(meta(7))).toBe(0);
   });
 
-  it('keeps only the chunks that pass verification after a power failure before any sync', async () => {
+  it('keeps only the verified chunks after a power failure', async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const fileSystem = new SimulatedFileSystem();
       await interrupted(fileSystem, 3 * CHUNK_BYTES);

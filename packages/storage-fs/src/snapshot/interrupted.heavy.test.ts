@@ -85,7 +85,7 @@ describe('an incoming snapshot', () => {
     ]);
   });
 
-  it('can be resumed after the process died during any file system call, whatever the disk loses later', async () => {
+  it('can be resumed after the process died during any file system call', async () => {
     let acknowledged = false;
     for (let call = 1; !acknowledged; call++) {
       const fileSystem = new SimulatedFileSystem();
@@ -104,7 +104,7 @@ describe('an incoming snapshot', () => {
     }
   });
 
-  it('is durable once it is acknowledged, even if a file system call failed earlier and the transfer was retried', async () => {
+  it('is durable once it is acknowledged, even if the transfer was retried after a disk error', async () => {
     const undisturbed = new SimulatedFileSystem();
     const { snapshotStore: store } = await load(undisturbed);
     const before = undisturbed.calls;
@@ -133,7 +133,7 @@ describe('an incoming snapshot', () => {
     expect(failures).toBeGreaterThan(calls / 2);
   });
 
-  it('is kept up to the damage if a bit of the received part is flipped', async () => {
+  it('is kept up to the first damaged position if a bit of the received part is flipped', async () => {
     const random = new SeededRandom(3);
     const whole = new SimulatedFileSystem();
     const first = await load(whole);
@@ -168,7 +168,7 @@ describe('an incoming snapshot', () => {
     await expectWhole(snapshotStore, long);
   });
 
-  it('is superseded by a later transfer even if its own source is stuck, and never writes to the file again', async () => {
+  it('is superseded by a later transfer even if its own source is stuck', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { snapshotStore } = await load(fileSystem);
     let goOnWith: (chunk: Uint8Array) => void = () => undefined;

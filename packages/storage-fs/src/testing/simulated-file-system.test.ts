@@ -111,7 +111,7 @@ describe('SimulatedFileSystem', () => {
     expect(await fileSystem.kind('/none')).toBe(null);
   });
 
-  it('becomes full after a given number of further bytes, until space is freed', async () => {
+  it('can be made full after a given number of bytes', async () => {
     const fileSystem = await withFile(new Uint8Array(100));
     fileSystem.fullAfter(10);
     const file = await fileSystem.open('/a', 'write');

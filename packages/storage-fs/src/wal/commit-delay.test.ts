@@ -69,7 +69,7 @@ describe('on a slow disk', () => {
     },
   );
 
-  it('a lone client does not wait', async () => {
+  it('a lone client gets no commit delay', async () => {
     const log = await TimedLog.open(10);
     const calledAt = log.clock.monotonicNow();
     await log.finish(log.append());
@@ -81,7 +81,7 @@ describe('on a slow disk', () => {
     { syncMs: 6, waitMs: 3 },
     { syncMs: 200, waitMs: 5 },
   ])(
-    'with syncs of $syncMs ms, an entry waits $waitMs ms for more entries, and the next lone entry does not wait',
+    'with syncs of $syncMs ms, an entry waits $waitMs ms for more entries',
     async ({ syncMs, waitMs }) => {
       const log = await TimedLog.open(syncMs);
       expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
@@ -96,14 +96,14 @@ describe('on a slow disk', () => {
     ['a compaction', ({ store }) => store.compact({ index: logIndex(1), term: term(1) })],
     ['a large entry', (log) => log.append(32 * 1024)],
     ['the last expected entry', (log) => Promise.all(Array.from({ length: 7 }, () => log.append()))],
-  ])('%s ends the wait', async (_, call) => {
+  ])('%s ends the commit delay early', async (_, call) => {
     const log = await TimedLog.open(10);
     const later = (): Promise<unknown> =>
       new Promise((resolve) => log.clock.schedule(1, () => resolve(call(log))));
     expect(await log.waitOf(() => Promise.all([log.append(), later()]))).toBe(1);
   });
 
-  it('closing the log writes the entry that waits', async () => {
+  it('closing the log writes an entry whose commit is being delayed', async () => {
     const log = await TimedLog.open(10);
     expect(await log.waitOf(() => Promise.all([log.append(), log.store.close()]))).toBe(5);
   });

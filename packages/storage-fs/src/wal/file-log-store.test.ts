@@ -186,7 +186,7 @@ describe('FileLogStore', () => {
     expect((await load(fileSystem)).log.entries.length).toBe(120);
   });
 
-  it('can be closed twice, completes earlier calls, and refuses later ones', async () => {
+  it('completes earlier calls and refuses later calls when it is closed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     const served = logStore.append(write(entry(1, 1)));
@@ -208,7 +208,7 @@ describe('FileLogStore', () => {
     ['a term that falls along the log', append(write(entry(4, 1)))],
     ['a term that falls', append({ hardState: hardState(1), entries: [] })],
     ['a vote for no node', append({ hardState: { ...hardState(9), votedFor: '?' as never }, entries: [] })],
-  ])('refuses %s and all later calls, but completes the earlier calls', async (_, operation) => {
+  ])('refuses an invalid call and all calls after it: %s', async (_, operation) => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     const served = logStore.append({

@@ -37,7 +37,7 @@ async function open(disk: HeldDisk, sync: SyncMode = 'group'): Promise<Opened> {
 }
 
 describe('group commit', () => {
-  it('makes a vote wait only for the sync in progress and for its own, however many writes were queued before it', async () => {
+  it('makes a vote wait for at most two syncs, however many writes are queued before it', async () => {
     const disk = new HeldDisk();
     const { logStore } = await open(disk);
     disk.holds = true;

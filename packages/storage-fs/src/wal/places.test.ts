@@ -64,7 +64,7 @@ describe('the index of record positions', () => {
     }
   });
 
-  it('gives a reader in progress the positions that were valid when it began', () => {
+  it('gives a reader the positions that were valid when the read began', () => {
     const writer = new Writer(70_000, 4);
     for (let index = 1; index <= 20; index++) writer.write(index);
     const before = [...writer.places.find(3, 20)];

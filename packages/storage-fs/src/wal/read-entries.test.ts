@@ -94,7 +94,7 @@ describe('reading entries', () => {
     }
   });
 
-  it('reads little more from the disk than was asked for', async () => {
+  it('reads only slightly more bytes from the disk than the caller asked for', async () => {
     const { fileSystem, asked } = watched();
     const { logStore, close } = await load(fileSystem, { segmentBytes: 16 << 20 });
     for (let batch = 0; batch < 40; batch++) {
@@ -159,7 +159,7 @@ describe('reading entries', () => {
     expect(await read(storage.logStore, ENTRIES, ENTRIES + 2)).toBeNull();
   });
 
-  it('returns the entries as they were at the call, even if they are replaced before they are read', async () => {
+  it('returns the entries as they were at the time of the call, even if they are replaced during the read', async () => {
     const { fileSystem, shut } = watched();
     const { storage } = await manySegments(fileSystem);
     const lift = shut();
@@ -206,7 +206,7 @@ describe('reading entries', () => {
     ['no range', [5, 4, 1]],
     ['no number', [Number.NaN, 4, 1]],
     ['less than nothing', [1, 4, -1]],
-  ] as const)('refuses %s, and the store keeps working', async (_, [from, through, maxBytes]) => {
+  ] as const)('refuses invalid arguments without stopping the store (%s)', async (_, [from, through, maxBytes]) => {
     const { storage } = await manySegments();
     const wrong = storage.logStore.read(from as never, through as never, maxBytes);
     expect((await failureOf(wrong)).code).toBe('invalid_argument');

@@ -158,7 +158,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms \d+ bytes/);
   });
 
-  it('refuses a log that lost only its newest write, even if the process was killed right after that write', async () => {
+  it('refuses a log that lost only its newest write, even after the process was killed', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore } = await load(fileSystem);
     await logStore.append(write(entry(1, 1)));
@@ -181,7 +181,7 @@ describe('recovery of a log', () => {
     await expectCorrupt(fileSystem, /the watermark confirms/);
   });
 
-  it('works with one valid watermark slot, but fails if the watermark is missing or has a newer format', async () => {
+  it('tolerates one damaged watermark slot, but refuses a watermark that it cannot read at all', async () => {
     const path = `${WAL}/watermark`;
     const half = await killedAfter(3);
     half.flipBit(path, 20, 0);

@@ -51,7 +51,7 @@ describe('a damaged log that peers can repair', () => {
     expect((await failureOf(load(fileSystem))).code).toBe('corrupt_log');
   });
 
-  it('continues after its intact part, in a later term, and reports what it lost', async () => {
+  it('keeps its intact part, and reports what it lost', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     const { log, warnings } = await repaired(fileSystem);
@@ -62,7 +62,7 @@ describe('a damaged log that peers can repair', () => {
     expect(fileSystem.files().some((path) => path.endsWith('.wal.damaged'))).toBe(true);
   });
 
-  it('remembers what it lost across restarts, new segments and compactions, until it holds an entry of a later term', async () => {
+  it('remembers what it lost until it holds an entry of a later term', async () => {
     const fileSystem = await worked();
     damage(fileSystem, 20);
     const first = await repaired(fileSystem);
@@ -121,7 +121,7 @@ describe('a damaged log that peers can repair', () => {
     expect(second.log).toMatchObject({ hardState: hardState(10), lost: { term: 9, last: position(30, 9) } });
   });
 
-  it('does not know its former end if the damage may have hit its last entry', async () => {
+  it('does not know where it used to end if its last entry may be damaged', async () => {
     const fileSystem = new SimulatedFileSystem();
     const { logStore, close } = await load(fileSystem);
     for (let index = 1; index <= 5; index++)
@@ -135,7 +135,7 @@ describe('a damaged log that peers can repair', () => {
     expect((await repaired(fileSystem)).log).toMatchObject({ lost: { term: 3, last: null } });
   });
 
-  it('starts over if no part is intact, and keeps its intact prefix if the newest segment is missing', async () => {
+  it('keeps its intact prefix, or starts empty if nothing is intact', async () => {
     const nothing = await worked();
     nothing.flipBit(`${WAL}/0000000000000001.wal`, 100, 0);
     expect(describeLog((await repaired(nothing)).log)).toBe('term 6 vote - base 0:0 entries ');

@@ -6,7 +6,7 @@ import { Replay } from './replay.ts';
 
 const at = (index: number, ofTerm: number): LogPosition => ({ index: logIndex(index), term: term(ofTerm) });
 
-it('a replay forgets a configuration entry when a snapshot resets the log, even if the entry has a higher index than the snapshot', () => {
+it('a replay forgets a configuration entry when a snapshot resets the log', () => {
   const replay = new Replay({ base: at(4, 1), last: at(4, 1), lost: null }, 0);
   for (const index of [5, 6]) {
     const entry: Entry = { ...at(index, 1), kind: 'configuration', data: new Uint8Array(0) };

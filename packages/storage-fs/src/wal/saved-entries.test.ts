@@ -129,7 +129,7 @@ describe('the part of a log after the damage', () => {
     ],
     ['where the log was written again from before the damage on', [run(1, 20, 1), run(5, 30, 2)], [[10, 1]]],
     ['where the first entry is damaged', [run(1, 20, 1)], [[1, 1]]],
-  ] as const)('is not used %s', async (_, runs, damaged) => {
+  ] as const)('is not salvaged in a log %s', async (_, runs, damaged) => {
     const fileSystem = await wrote(...runs);
     for (const [index, ofTerm] of damaged) damage(fileSystem, index, ofTerm);
     const { lost, salvaged } = await repaired(fileSystem);
@@ -137,7 +137,7 @@ describe('the part of a log after the damage', () => {
     expect(salvaged).toBe(undefined);
   });
 
-  it('is not used if the log was reset after the damaged place', async () => {
+  it('is not salvaged if the log was reset after the damaged record', async () => {
     const fileSystem = await wrote(run(1, 20, 1));
     const { logStore, snapshotStore, close } = await load(fileSystem);
     await logStore.reset(position(50, 1));

@@ -8,7 +8,7 @@ import { SegmentScan } from './scan.ts';
 import { decodeSegmentHeader, HEADER_BYTES, sealOf } from './segment-header.ts';
 import { readSegment } from './segment-reader.ts';
 
-it('the scan of a segment stops at the offset from which a later segment continues the log, even if valid records follow', async () => {
+it('the scan of a segment ignores the records that a later segment has superseded', async () => {
   const fileSystem = new SimulatedFileSystem();
   fileSystem.put('/.root', new Uint8Array(0));
   const id = nodeId('n1');

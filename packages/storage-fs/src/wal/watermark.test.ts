@@ -17,7 +17,7 @@ it('the watermark closes its file only after a background write has finished', a
   expect(done).toEqual(['write', 'close']);
 });
 
-it('the watermark also writes the newest position that arrived during a write, because no later call may come', async () => {
+it('the watermark writes the newest pending position as soon as the current write has finished', async () => {
   const written: (readonly [at: number, durable: number])[] = [];
   const file = {
     write: ([slot]: readonly Buffer[], at: number) =>

@@ -93,7 +93,7 @@ describe('frames', () => {
     expect(() => openFrame(new Uint8Array(bytes))).toThrow('unknown kind of frame');
   });
 
-  it('of the kind "messages" are refused if they hold no message', () => {
+  it('are refused if their kind is "messages" but they hold no message', () => {
     const kind: FrameKind = 'messages';
     expect(() => decodeMessages(openFrame(buildFrame(kind, new Uint8Array(0))).body)).toThrow(TransportError);
   });

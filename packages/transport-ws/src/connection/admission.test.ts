@@ -120,7 +120,7 @@ describe.each([
     ['who dials', OLD],
     ['who is dialled', APART],
     ['who is dialled', OLD],
-  ])('fails when the node %s objects: %j', async (who, objection) => {
+  ])('fails if one side objects (the side %s, objection: %j)', async (who, objection) => {
     const [a, b] = [create(A), create(B)];
     const [judge, judged] = who === 'who dials' ? [a, b] : [b, a];
     judge.verdict = objection;
@@ -241,7 +241,7 @@ describe('a node of the first release', () => {
   const world = new SocketWorld({ clock: turnClock });
   afterEach(() => world.close());
 
-  it('is judged by the facts that it sends, and is disconnected with a reason that it can display', async () => {
+  it('is refused with a reason that it can display if the judge objects to its facts', async () => {
     const judged: PeerFacts[] = [];
     const b = world.create(B, {
       judge: (_peer, facts) => {

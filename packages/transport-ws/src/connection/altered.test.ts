@@ -70,7 +70,7 @@ afterEach(async () => {
 });
 
 describe('data that the network corrupts', () => {
-  it('are not delivered: the connection closes, and the next connection delivers intact data', async () => {
+  it('are not delivered as a message', async () => {
     const data = Buffer.from('here:abc');
     const entries = [{ index: logIndex(1), term: term(1), kind: 'command' as const, data }];
     const previous = { index: logIndex(0), term: term(0) };

@@ -7,7 +7,7 @@ import type { WebSocket } from 'ws';
 import { DEFAULT_TRANSPORT_LIMITS } from '../limits.ts';
 import { Connection } from './connection.ts';
 
-it('a passive connection pings only while no pings arrive from the other side, and closes if that side stays silent', () => {
+it('a passive connection sends pings only while it receives none from the other side', () => {
   const clock = new VirtualClock();
   const socket = Object.assign(new EventEmitter(), {
     readyState: 1,

@@ -82,7 +82,7 @@ describe('the handshake', () => {
     expect(a.receive(welcome).send).not.toBeNull();
   });
 
-  it('allows an unnamed recipient for a question, but on no other channel', () => {
+  it('allows an unnamed recipient only on the question channel', () => {
     const a = new DiallerHandshake(identity(nodeId('x')), null, 'question', random, MAX_BYTES);
     expect(shakeHands(a, acceptor(identity(B), 'question'))).toEqual({
       atA: { from: B, channel: 'question', facts: {}, checksums: false, control: false },

@@ -182,7 +182,7 @@ describe('a listener, before the handshake,', () => {
     ['a greeting that is no JSON', buildFrame('greeting', new Uint8Array([1, 2, 3])), 4400],
     ['a greeting of another version', buildJsonFrame('greeting', { version: 9 }), 4426],
     ['too much data during the handshake', new Uint8Array(50_000), 4400],
-  ])('answers %s by closing with a reason', async (_what, frame, code) => {
+  ])('closes the connection with a reason when it receives %s', async (_what, frame, code) => {
     const socket = await dial();
     const closed = closing(socket);
     socket.send(frame);
@@ -272,7 +272,7 @@ describe('a listener, before the handshake,', () => {
     await until('the warning', () => warned('timeout'));
   });
 
-  it('limits the number of pending connections, and serves peers again once they have gone', async () => {
+  it('limits the number of pending connections', async () => {
     const waiting = await Promise.all([dial(), dial(), dial(), dial()]);
     await expect(dial()).rejects.toThrow('503');
     expect(warned('busy')).toBe(true);
@@ -292,7 +292,7 @@ describe('a listener, after the handshake on the message channel,', () => {
       4400,
     ],
     ['an oversized frame', new Uint8Array(LIMITS.maxFrameBytes + CHECKSUM_BYTES + 1), 1009],
-  ])('answers %s by closing', async (_what, frame, code) => {
+  ])('closes the connection when it receives %s', async (_what, frame, code) => {
     const socket = await introduced('messages');
     const closed = closing(socket);
     socket.send(frame);
@@ -323,7 +323,7 @@ describe('a listener, after the handshake on the message channel,', () => {
     ['a frame that ends in its first message', encodeMessages([HEARTBEAT]).subarray(0, 12)],
     ['a message of another version', frameOf('01 09 0000000000000005 0000000000000003')],
     ['a message of an unknown type', frameOf('02 63 0000000000000005')],
-  ])('answers %s by closing', async (_what, frame) => {
+  ])('closes the connection when a message is invalid: %s', async (_what, frame) => {
     const socket = await introduced('messages');
     const closed = closing(socket);
     socket.send(frame);
@@ -372,7 +372,7 @@ describe('a listener, after the handshake on the message channel,', () => {
         return Buffer.concat([Buffer.from([0x10]), Buffer.alloc(count * one.byteLength, one)]);
       },
     ],
-  ])('allocates no objects for a frame that is full of the smallest %s', async (_what, build) => {
+  ])('allocates no objects for a frame that is filled with minimal %s', async (_what, build) => {
     const spacious = new SocketWorld({ clock: turnClock });
     const b = await spacious.start(B, DEAF);
     b.setPeer(A, 'localhost:1');
@@ -424,7 +424,7 @@ describe('a listener, after the handshake on the snapshot channel,', () => {
       'a configuration that makes no sense',
       [offerWith({ configuration: { ...OFFER.meta.configuration, learners: ['a'] } })],
     ],
-  ])('answers %s by closing', async (_what, frames) => {
+  ])('closes the connection when it receives %s', async (_what, frames) => {
     const socket = await introduced('snapshot');
     const closed = closing(socket);
     for (const frame of frames) socket.send(frame);
@@ -438,7 +438,7 @@ describe('a listener, after the handshake on the snapshot channel,', () => {
     ['a second end', [buildNumberFrame('end', 0), buildNumberFrame('end', 0)]],
     ['a second offer', [OFFER_FRAME]],
     ['an end in the middle', [buildFrame('chunk', new Uint8Array(10)), buildNumberFrame('end', 9)]],
-  ])('answers %s by closing, and the snapshot does not complete', async (_what, frames) => {
+  ])('aborts the snapshot when it receives %s', async (_what, frames) => {
     let begun = false;
     let failure: unknown = null;
     onSnapshot = async (_from, _offer, _offset, chunks) => {
@@ -523,7 +523,7 @@ describe('the HTTP server of a listener', () => {
     ['a WebSocket at another path', 'GET /other HTTP/1.1\r\nUpgrade: websocket\r\nConnection: Upgrade', 404],
     ['another protocol', 'GET /raft/v1/messages HTTP/1.1\r\nUpgrade: h2c\r\nConnection: Upgrade', 400],
     ['no HTTP at all', '\x00\x01\x02', 400],
-  ])('answers %s and keeps serving', async (_what, head, status) => {
+  ])('responds with an HTTP error to an unsupported request: %s', async (_what, head, status) => {
     const socket = connect(node.address().port, '127.0.0.1');
     let answer = '';
     socket.on('data', (chunk) => (answer += chunk.toString()));

@@ -69,7 +69,7 @@ describe.each([
 ])('a link %s', (_, hasTraffic) => {
   const STARTS = [3_000, 3_100, 3_400, 3_600, 3_700, 3_800, 3_900];
 
-  it('needs only two timers a second on each node and an occasional ping, and sends keepalives only while it is idle', async () => {
+  it('needs few timers and pings, and sends keepalives only while it is idle', async () => {
     const { clock, there, pass } = setUp(hasTraffic);
     await pass(2_000);
     const schedule = vi.spyOn(clock, 'schedule');
@@ -93,7 +93,7 @@ describe.each([
   });
 
   it.each(STARTS)(
-    'is abandoned within 2.5 s if it ends at %i ms and only the accepting side notices',
+    'is abandoned within 2.5 s if only the accepting side notices that it has ended (at %i ms)',
     async (atMs) => {
       const { there, pass } = setUp(hasTraffic);
       await pass(atMs);
@@ -124,7 +124,7 @@ describe.each([
     },
   );
 
-  it('is abandoned sooner if maxSilentPings is lower', async () => {
+  it('is abandoned sooner than by default if maxSilentPings is lowered', async () => {
     const { there, pass } = setUp(hasTraffic, { ...DEFAULT_TRANSPORT_LIMITS, maxSilentPings: 1 });
     await pass(3_000);
     there.isDead = true;

@@ -75,7 +75,7 @@ describe.each([
     a = await open(world, A);
   });
 
-  it('is answered before any transport has started, even if a node asks itself', async () => {
+  it('is answered even before any transport has started', async () => {
     const b = await open(world, B);
     const question = { deep: [1, null, 'ä', { x: true }] };
     expect(await a.transport.ask(b.address, question)).toEqual({ question, from: A });
@@ -86,7 +86,7 @@ describe.each([
     expect(world.warnings).toEqual([]);
   });
 
-  it('has the same size limit as an answer, which is much higher than the limit for a handshake', async () => {
+  it('has the same size limit as an answer', async () => {
     const b = await open(world, B, { answer: (question) => Promise.resolve(question) });
     const text = 'x'.repeat(256 * 1024 - 3);
     expect(await a.transport.ask(b.address, text)).toBe(text);
@@ -286,7 +286,7 @@ describe('a node that receives questions', () => {
     expect(await closed).toBe(4408);
   });
 
-  it('accepts a limited number of questions at a time, and still admits peers at that limit', async () => {
+  it('accepts only a limited number of questions at a time', async () => {
     let waiting = 0;
     answer = (...question) => (waiting++, never(...question));
     const a = await open(world, A);
@@ -322,7 +322,7 @@ describe('a node that receives questions', () => {
 });
 
 describe('a notice', () => {
-  it('is sent on the link once the link is open, and a refused notice does not close the link', async () => {
+  it('is sent over the open link, which stays open if the notice is refused', async () => {
     const heard: unknown[] = [];
     const world = newWorld({ answer: (...notice) => (heard.push(notice), Promise.reject(new Error('no'))) });
     const b = await world.start(B, DEAF);
@@ -340,7 +340,7 @@ describe('a notice', () => {
 });
 
 describe('a node that asks', () => {
-  it('fails with bad_frame if the answer exceeds its own size limit', async () => {
+  it("fails with bad_frame if the answer exceeds the asking node's size limit", async () => {
     const world = newWorld();
     const a = await open(world, A, { limits: { maxQuestionBytes: 100 } });
     // Node B allows larger answers than the asking node does.

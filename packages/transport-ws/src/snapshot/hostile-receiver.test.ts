@@ -87,7 +87,7 @@ describe('a sender of snapshots, facing a hostile receiver', () => {
     ['a refusal without a reason', [buildJsonFrame('refused', { retryable: true })], /"reason"/],
     ['a refusal that is no JSON', [buildFrame('refused', new Uint8Array([123]))], /expected a JSON object/],
     ['an endless refusal', [buildJsonFrame('refused', { reason: 'x'.repeat(50_000) })], /payload size/],
-  ])('rejects %s', async (_what, frames, expected) => {
+  ])('fails with bad_frame when the receiver answers with %s', async (_what, frames, expected) => {
     answer(...frames);
     const failure: unknown = await node.sendSnapshot(B, OFFER, read).catch((error: unknown) => error);
     expect(failure).toMatchObject({ code: 'bad_frame', peer: B, retryable: false });

@@ -131,7 +131,7 @@ describe('questions in memory', () => {
   it.each([
     ['there', A, B],
     ['back', B, A],
-  ])('get no answer when the way %s is cut', async (_way, from, to) => {
+  ])('get no answer when one direction of the link is cut (%s)', async (_way, from, to) => {
     const world = new World();
     const a = world.create(A);
     await a.open();
@@ -218,7 +218,7 @@ describe('judges in memory', () => {
   it.each([
     ['the one', A],
     ['the other', B],
-  ])('block messages and snapshots in both directions when %s objects', async (_who, judge) => {
+  ])('block messages and snapshots in both directions when either node objects (%s)', async (_who, judge) => {
     const world = new World();
     const options = (id: NodeId): Partial<MemoryTransportOptions> => ({
       facts: { home: id },

@@ -189,7 +189,7 @@ describe('MemoryNetwork', () => {
   it.each([
     ['there', A, B],
     ['back', B, A],
-  ])('breaks a snapshot on both sides when the way %s is cut', async (_way, from, to) => {
+  ])('fails a snapshot on both sides when one direction of the link is cut (%s)', async (_way, from, to) => {
     const { clock, network, snapshots, node } = await world({ detectAfterMs: 1_000 });
     let bytes = 0;
     let atReceiver: unknown = null;

@@ -110,7 +110,7 @@ describe('Raft over sockets', () => {
     await world.close();
   });
 
-  it('elects a leader, commits, and catches a late node up with a snapshot', async () => {
+  it('elects a leader and brings a late node up to date with a snapshot', async () => {
     for (const id of [A, B]) {
       const transport = world.create(id);
       await cluster.start(id, world.joining(id, transport));

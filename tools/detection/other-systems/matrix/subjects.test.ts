@@ -5,7 +5,7 @@ import { WORKLOADS } from './defects.ts';
 import { matrixSubjects } from './subjects.ts';
 import { clusterOf, NODES, type Trial } from './trial.ts';
 
-it('the matrix places a defect on each node, with and without a status function, under the workloads that the defect breaks', async () => {
+it('the matrix tries a defect on each node, using only the workloads that the defect breaks', async () => {
   const trials: Trial[] = [];
   const selection = {
     defects: ['locks-expire'],
@@ -25,7 +25,7 @@ it('the matrix places a defect on each node, with and without a status function,
   expect(new Set(trials.map(({ node, hasStatus }) => `${node} ${hasStatus}`)).size).toBe(6);
 });
 
-it('the matrix makes the defective node the primary only if the defect is a defect of the primary', () => {
+it('the matrix makes the defective node the primary only for defects that concern the primary', () => {
   expect(clusterOf({ variant: 'forgets-on-restart', node: 'n3' }).primary).toBe('n3');
   expect(clusterOf({ variant: 'stale-replica', node: 'n3' }).primary).toBe('n1');
 });

@@ -35,7 +35,7 @@ describe('the default seeds of the simulator', { timeout: 400_000 }, () => {
     expect(settingsOfMachine().filter((name) => !isChanged(name as keyof Settings))).toEqual([]);
   });
 
-  it('apply every command of the state machine and reach its limits, and the model agrees with every answer', async () => {
+  it('exercise every command and every limit of the state machine', async () => {
     const missing = new Set([...commandsOfMachine(), ...Object.keys(REFUSALS)]);
     const { apply } = KvStateMachine.prototype;
     const spy = vi.spyOn(KvStateMachine.prototype, 'apply');

@@ -59,7 +59,7 @@ const flags = (): string[] => [
 ];
 
 describe('Ctrl-C', () => {
-  it('ends a run in the middle of a fault, keeps the files of the run, and leaves no process behind', async () => {
+  it('ends a run cleanly in the middle of a fault', async () => {
     const running = start(...flags());
     await running.printed(/fault 1 of .*\| n\d paused/);
     running.child.kill('SIGINT');

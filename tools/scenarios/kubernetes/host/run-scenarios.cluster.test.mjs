@@ -8,7 +8,7 @@ import { run } from '../commands.mjs';
 import { stage } from './run-scenarios.mjs';
 import { inTemporaryDirectory } from './temporary-directory.mjs';
 
-it('the staged runner and commands start without the repository', () =>
+it('the staged copies of the runner and the commands start without the repository', () =>
   inTemporaryDirectory(async (cwd) => {
     await stage(cwd);
     for (const name of ['seaworthy', 'seaworthy-server'])

@@ -17,7 +17,7 @@ describe('requests', () => {
       casRequest(bytes('k'), bytes('a'), bytes('b')),
       '0a0810031a016b3a01611208120' + '60a016b1201621a050a030a016b',
     ],
-  ])('%s', (_, request, expected) => {
+  ])('are encoded as the expected bytes: %s', (_, request, expected) => {
     expect(hex(request)).toBe(expected);
   });
 });
@@ -31,7 +31,7 @@ describe('hasField', () => {
     ['a read that did not', header, false],
     ['a header that is longer than 127 bytes', `0a8101${'00'.repeat(129)}1001`, true],
     ['nothing', '', false],
-  ])('%s', (_, message, expected) => {
+  ])('decides whether a message has field 2: %s', (_, message, expected) => {
     expect(hasField(Buffer.from(message, 'hex'), 2)).toBe(expected);
   });
 });

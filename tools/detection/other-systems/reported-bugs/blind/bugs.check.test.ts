@@ -18,7 +18,7 @@ describe('the blind set', () => {
   });
 
   it.each(['second', 'held-out'] as const)(
-    'has a server and a switch in the folder %s for each bug',
+    'has a server with a switch for each bug in the folder %s',
     (name) => {
       const folder = new URL(`../${name}/servers/`, import.meta.url);
       const files = readdirSync(folder);
