@@ -59,7 +59,7 @@ describe('seaworthy, as a process', () => {
     expect(stderr).toContain('(unavailable)');
   });
 
-  it('reads commands from a pipe, and ends at the command exit even though the pipe stays open', async () => {
+  it('exits when it reads `exit` from a pipe, even though the pipe stays open', async () => {
     await using listening = await listen(new FakeServer('n1'));
     const { ended } = start(listening.endpoint, [], 'put k v\nget k\nexit\n', true);
     expect(await ended).toEqual({ code: 0, stdout: 'ok, revision 1\nv\n', stderr: '' });

@@ -224,7 +224,7 @@ describe('connect', () => {
 });
 
 describe('closing a client', () => {
-  it('fails the open calls, reports whether each may have taken effect, and leaves nothing running', async () => {
+  it('fails each open call with an error that says whether the call may have taken effect', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.put('k', 'v'));
@@ -325,7 +325,7 @@ describe('status', () => {
     expect(world.clock.monotonicNow()).toBe(5000);
   });
 
-  it('rejects if it is asked about one endpoint and that endpoint does not answer properly', async () => {
+  it('rejects if the single endpoint that it queries gives no valid answer', async () => {
     const world = new World();
     const answer = (value: unknown) =>
       world.client({ fetchJson: () => Promise.resolve(value) }).status('n9:1');
@@ -355,7 +355,7 @@ describe('SeaworthyError', () => {
   });
 });
 
-it('a client stays connected to a server while the watched keys do not change, but leaves a server that falls silent', async () => {
+it('a watching client disconnects from a silent server, but not from a server that merely has no changes to report', async () => {
   const world = new World();
   const server = world.server(1);
   server.onRequest = (received) => {

@@ -25,7 +25,7 @@ const unknown = (method: string, name: string, nearest: string): string =>
   `${method} ignores the unknown option "${name}" (the nearest known one is "${nearest}")`;
 
 describe('an unknown option', () => {
-  it('raises one warning for each method and name, and the call succeeds', async () => {
+  it('causes one warning per method and option name, without failing the call', async () => {
     const warnings = recordWarnings();
     const world = new World();
     await using kv = world.client();
@@ -74,7 +74,7 @@ describe('an unknown option', () => {
     expect(warnings).toEqual(Object.keys(calls).map((method) => unknown(method, 'timeout', 'timeoutMs')));
   });
 
-  it('of a function transaction is reported', async () => {
+  it('is reported when it is passed to transaction() with a function', async () => {
     const warnings = recordWarnings();
     const world = new World();
     await using kv = world.client();
@@ -132,7 +132,7 @@ describe('the arguments of a client', () => {
     [{ host: 'a' }],
     [null],
     [7400],
-  ])('are refused if invalid, with an error that does not reveal the password: %j', (target, options) => {
+  ])('are refused without revealing the password if they are invalid: %j', (target, options) => {
     recordWarnings();
     expect(() => createClient(target as string, options)).toThrow(
       expect.objectContaining({

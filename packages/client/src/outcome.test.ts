@@ -57,7 +57,7 @@ describe('the outcome of a write at its deadline', () => {
     expect(busy).toMatchObject({ code: 'unavailable', outcome: 'none', cause: { code: 'busy' } });
   });
 
-  it('is unknown if any attempt had no definite answer, even if all later attempts were definitely refused', async () => {
+  it('is unknown if one attempt had no definite answer, even if all later attempts were refused', async () => {
     const world = new World();
     const later = Array.from({ length: 200 }, () => refuse('not_leader'));
     script(world, cut, ...later);
@@ -118,7 +118,7 @@ describe('the outcome of a write at its deadline', () => {
     });
   });
 
-  it('does not arise if the timeout is infinite: the write waits until a server is available', async () => {
+  it('is never needed with an infinite timeout, because the write waits until a server is available', async () => {
     const world = new World();
     world.network.place('n1:1', undefined);
     const put = world.client({ timeoutMs: Infinity }).put('k', 'v');
@@ -132,7 +132,7 @@ describe('the outcome of a write at its deadline', () => {
 
 describe('an indefinite answer', () => {
   it.each(['outcome_unknown', 'internal'] as const)(
-    '%s causes a write to be resent until the answer is definite',
+    'with the code %s causes a write to be resent until the answer is definite',
     async (code) => {
       const world = new World();
       const doneInSecret = (received: Received): void => {
@@ -171,7 +171,7 @@ describe('a permanent refusal', () => {
     'key_too_long',
     'value_too_large',
     'frame_too_large',
-  ] as const)('%s ends the call at once', async (code) => {
+  ] as const)('with the code %s ends the call at once', async (code) => {
     const world = new World();
     script(world, refuse(code), refuse(code));
     const client = world.client();
@@ -227,7 +227,7 @@ describe('without sessions', () => {
 });
 
 describe('an expired session', () => {
-  it('is replaced, and the write is resent in the new session, if the write certainly had no effect', async () => {
+  it('is replaced, and a write that certainly had no effect is resent in the new session', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -247,7 +247,7 @@ describe('an expired session', () => {
     ]);
   });
 
-  it("is replaced too if the write's earlier attempt was definitely refused", async () => {
+  it('is replaced even if an earlier attempt of the write was definitely refused', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -257,7 +257,7 @@ describe('an expired session', () => {
     expect(world.store.text('k')).toBe('ab');
   });
 
-  it('leaves the outcome unknown if an earlier attempt had no definite answer, and the write is not resent', async () => {
+  it('leaves the outcome of a write unknown if an earlier attempt had no definite answer', async () => {
     const world = new World();
     const client = world.client();
     await world.until(client.append('k', 'a'));
@@ -321,7 +321,7 @@ describe('the floor of a session (its lowest unfinished sequence number)', () =>
     ]);
   });
 
-  it('is updated after a definite refusal, so that a server that is full of cached answers can drop them', async () => {
+  it('is updated after a definite refusal, so that the server can drop cached answers', async () => {
     const world = new World();
     script(world, refuse('busy'));
     const client = world.client();
@@ -341,7 +341,7 @@ describe('the floor of a session (its lowest unfinished sequence number)', () =>
     ]);
   });
 
-  it('stays at the oldest open command, and advances past that command once its caller has given up', async () => {
+  it('stays at the oldest open command until the caller of that command gives up', async () => {
     const world = new World();
     script(world, ignore);
     const client = world.client({ attemptTimeoutMs: 4000 });
@@ -368,7 +368,7 @@ describe('aborting the signal', () => {
     expect(world.network.dialled).toEqual([]);
   });
 
-  it('before the write is sent means that the write has no effect', async () => {
+  it('before a write is sent gives the outcome `none`', async () => {
     const world = new World();
     world.server(1).leader = null;
     const controller = new AbortController();
@@ -401,7 +401,7 @@ describe('aborting the signal', () => {
     expect(world.server(1).connections).toBe(1);
   });
 
-  it('of a read gives the outcome none, and leaves no listener behind', async () => {
+  it('during a read gives the outcome `none`, and leaves no listener behind', async () => {
     const world = new World();
     script(world, ignore);
     const controller = new AbortController();

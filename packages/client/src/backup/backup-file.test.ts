@@ -111,7 +111,7 @@ it.each([
 
 const BINARY_KEY = new Uint8Array(32).fill(0xff);
 
-it('every byte of a binary key is significant, and a key file with text is equivalent to that text', async () => {
+it('every byte of a binary backup key is significant, and a text key works as bytes or as a string', async () => {
   await write(BINARY_KEY);
   await expect(read(new Uint8Array(32).fill(0xfe))).rejects.toThrow(/key is wrong/);
   expect(await read(BINARY_KEY)).toContain('first');

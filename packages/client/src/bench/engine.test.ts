@@ -46,7 +46,7 @@ async function start({ inFlight, connections = 1, pacing = closedLoop, operation
 }
 
 describe('a closed loop', () => {
-  it('starts a new operation whenever one ends, and never exceeds the configured number in flight', async () => {
+  it('starts a new operation whenever one ends, keeping the configured number in flight', async () => {
     const engine = await start({ inFlight: 3 });
     await clock.advance(35);
     expect(starts.map(([, , at]) => at)).toEqual([0, 0, 0, 10, 10, 10, 20, 20, 20, 30, 30, 30]);
@@ -69,14 +69,14 @@ describe('a closed loop', () => {
     expect(starts.map(([, , at]) => at)).toEqual([0, 11, 22, 33, 44, 55, 66, 77, 88, 99]);
   });
 
-  it('is drained when the operations run out', async () => {
+  it('finishes when no operations are left', async () => {
     const engine = await start({ inFlight: 4, operations: 10 });
     await clock.until(engine.drained);
     expect(ends).toHaveLength(10);
     expect(clock.monotonicNow()).toBe(30);
   });
 
-  it('starts no operation after it is stopped, and is drained when the open operations have ended', async () => {
+  it('finishes its open operations after it is stopped, but starts no new ones', async () => {
     const engine = await start({ inFlight: 2 });
     await clock.advance(15);
     engine.stop();
@@ -100,7 +100,7 @@ describe('an open loop', () => {
     expect(starts).toEqual([0, 4, 8, 12].map((at) => [at, at, at]));
   });
 
-  it('starts a delayed operation as soon as a slot is free, and measures from its intended start', async () => {
+  it('measures a delayed operation from its scheduled start', async () => {
     const pacing = openLoop(1000, 0);
     target.fate = ({ at }) => ({ afterMs: at === 0 ? 5 : 1 });
     await start({ inFlight: 1, pacing });

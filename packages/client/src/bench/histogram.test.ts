@@ -59,7 +59,7 @@ describe('a histogram', () => {
     );
   });
 
-  it('has the same contents after merging and after a round trip through JSON', () => {
+  it('loses no data when it is merged or sent through JSON', () => {
     fc.assert(
       fc.property(fc.array(time), fc.array(time), (left, right) => {
         const both = histogramOf([...left, ...right]).toJSON();

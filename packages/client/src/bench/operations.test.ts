@@ -35,7 +35,7 @@ describe('the operations of a load', () => {
       expect(value).toHaveLength(kind === 'get' ? 0 : 200);
   });
 
-  it('write the value that the keys were filled with, so that cas finds what it expects', () => {
+  it('write the same value as the initial fill, so that cas finds the value it expects', () => {
     const plan = parsePlan({ mix: { cas: 1 }, seed: 9 });
     const [filled] = take(fillOperations(plan), 1);
     expect(take(loadOperations(plan), 10).map(({ value }) => value)).toEqual(
@@ -54,7 +54,7 @@ describe('the operations of a load', () => {
     [256, 64],
     [4096, 16],
     [1_048_576, 2],
-  ])('reset a value of %d bytes with a put once in every %d appends', (valueBytes, limit) => {
+  ])('reset a growing value with a put (appends of %d bytes, one put in every %d operations)', (valueBytes, limit) => {
     const plan = { mix: { append: 1 }, keys: 1, valueBytes };
     const kinds = load(plan, 2 * limit).map(({ kind }) => kind);
     const once = ['put', ...Array.from({ length: limit - 1 }, () => 'append')];

@@ -41,7 +41,7 @@ describe('a load plan', () => {
     [{ 'get-serializable': 1, put: 1 }, true],
     [{ cas: 1 }, true],
     [{ append: 1, put: 1 }, false],
-  ])('with the mix %j sets fill to %s by default', (mix, fill) => {
+  ])('derives the default of fill from the mix: %j gives %s', (mix, fill) => {
     expect(parsePlan({ mix }).fill).toBe(fill);
     expect(parsePlan({ mix, fill: !fill }).fill).toBe(!fill);
   });

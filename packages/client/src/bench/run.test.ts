@@ -110,7 +110,7 @@ describe('a load at a rate', () => {
     expect(round.operations).toBe(200);
   });
 
-  it('reports by how much an unreachable rate was missed', async () => {
+  it('reports the backlog if the system cannot keep up with the rate', async () => {
     const result = await run({ rate: 1000, inFlight: 1, warmupSeconds: 0, seconds: 1, rounds: 2 });
     expect(result.rounds.map(({ opsPerSecond }) => Math.round(opsPerSecond / 10))).toEqual([10, 10]);
     expect(result.rounds.map(({ backlog }) => Math.round(backlog / 100))).toEqual([9, 18]);
@@ -149,7 +149,7 @@ describe('errors', () => {
     expect(result.errors['no_such_key']).toBeGreaterThan(100);
   });
 
-  it('include operations that are never answered, and the load stops waiting for those', async () => {
+  it('include operations that are still unanswered when the load stops waiting', async () => {
     target.fate = ({ at }) => (at > 2000 ? 'never' : { afterMs: 10 });
     const result = await run({ warmupSeconds: 0, seconds: 3, rounds: 1 }, { drainMs: 5000 });
     expect(result.errors).toEqual({ unanswered: 4 });
@@ -191,7 +191,7 @@ describe('connections', () => {
 });
 
 describe('a signal', () => {
-  it('ends the round, and the result has what was measured so far', async () => {
+  it('ends the current round early, and the measurements so far are returned', async () => {
     const interruption = new AbortController();
     clock.schedule(4000, () => {
       interruption.abort();
@@ -229,7 +229,7 @@ describe('a signal', () => {
     expect(clock.monotonicNow()).toBe(3000);
   });
 
-  it('ends the fill', async () => {
+  it('interrupts the initial filling of the keys', async () => {
     target.fate = () => 'never';
     const interruption = new AbortController();
     clock.schedule(300, () => {

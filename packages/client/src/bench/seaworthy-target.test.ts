@@ -93,7 +93,7 @@ describe('a cluster under load', () => {
     });
   });
 
-  it('that refuses every put has these errors counted by their code', async () => {
+  it('that refuses every put causes errors that are counted by their code', async () => {
     world.server(1).onRequest = (received) => {
       const { op } = received.command.request;
       received.reply(op === 'put' ? refusal('value_too_large') : world.store.apply(received.bytes));

@@ -99,7 +99,7 @@ describe('the commands', () => {
     expect(server.store.text('k')).toBe('-5');
   });
 
-  it('read a value from standard input and print it, both byte for byte', async () => {
+  it('preserve every byte of a value from standard input to standard output', async () => {
     const value = new Uint8Array([0, 255, 10, 13, 128]);
     for (const command of ['put', 'append']) await run({ args: [command, 'k', '-'], stdin: value });
     await run({ args: ['cas', '--absent', 'l', '-'], stdin: value });
@@ -140,7 +140,7 @@ describe('the commands', () => {
     });
   });
 
-  it('show all servers with status', async () => {
+  it('include status, which shows all servers', async () => {
     const endpoints = `${listening.endpoint},127.0.0.1:1`;
     const table = await run({ args: ['status'], endpoints });
     expect(table.code).toBe(0);
@@ -197,7 +197,7 @@ describe('a failure', () => {
     expect(stderr).toMatch(/may or may not have happened.*\(outcome_unknown\)\n$/);
   });
 
-  it('names what could not be reached', async () => {
+  it('names the server that could not be reached', async () => {
     const result = await run({ args: ['--timeout', '200', 'get', 'k'], endpoints: '127.0.0.1:1' });
     expect(result).toMatchObject({ code: 1 });
     expect(result.stderr).toMatch(/127\.0\.0\.1:1.*ECONNREFUSED.*\(unavailable\)/);
@@ -239,7 +239,7 @@ describe('wrong usage', () => {
     expect([code, stderr]).toEqual([2, 'error: the password is not UTF-8 (usage)\n']);
   });
 
-  it('is only a warning if an argument contains a replacement character', async () => {
+  it('does not include an argument with a replacement character, which only causes a warning', async () => {
     const { code, stderr } = await cli('del', 'caf\uFFFD');
     expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: argument 2 has .*U\+FFFD/)]);
   });
@@ -310,7 +310,7 @@ describe('the prompt, fed from a pipe', () => {
     expect(stderr).toMatch(/^error: line 3: the byte 0xE9 .*\n.*Did you mean get\?/);
   });
 
-  it('stops at the command exit', async () => {
+  it('stops when it reads `exit` or `quit`', async () => {
     expect(await repl('put k v', 'exit', 'put k w')).toMatchObject({ code: 0, stdout: 'ok, revision 1\n' });
     expect(await repl('quit', 'put k w')).toMatchObject({ code: 0, stdout: '' });
     expect(server.store.text('k')).toBe('v');
@@ -333,7 +333,7 @@ describe('the prompt, fed from a pipe', () => {
     ).toMatchObject([{ ok: true }, { value: 'v' }]);
   });
 
-  it('shows all servers', async () => {
+  it('shows the servers when it reads `status`', async () => {
     expect((await repl('status')).stdout).toContain('leader');
   });
 });

@@ -20,7 +20,7 @@ describe.each([
   ['restored', 1_000_000],
   ['new', 0],
 ])('a client whose cluster is replaced by a %s cluster', (_, floor) => {
-  it('ends its lease, lock and watch, and uses none of their ids in the new cluster', async () => {
+  it('ends its lease, lock and watch instead of carrying them into the new cluster', async () => {
     const world = new World(0);
     const old = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -47,7 +47,7 @@ describe.each([
     expect(changes).toEqual(['http://n1:1']);
   });
 
-  it('sends a queued write that is within its deadline, but does not repeat a write that the old cluster may have applied', async () => {
+  it('sends a queued write, but does not repeat a write that the old cluster may have applied', async () => {
     const world = new World(0);
     const old = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -65,7 +65,7 @@ describe.each([
   });
 });
 
-it('a client does not carry a watch into a new cluster through a server that had no cluster yet when the client connected', async () => {
+it('a client does not carry a watch into a new cluster, even through a server whose cluster was unknown at first', async () => {
   const world = new World(0);
   const old = place(world, 'n1:1', 'a');
   await using client = world.client({ endpoints: 'n1:1' });
@@ -114,7 +114,7 @@ describe('a watch whose only endpoint dies', () => {
     expect(await world.until(next)).toMatchObject({ value: { events: [{ key: 'k' }] } });
   });
 
-  it('fails if no other member is known, even before the watch has begun', async () => {
+  it('fails if no other member is known', async () => {
     const world = new World(0);
     const { server } = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1' });
@@ -128,7 +128,7 @@ describe('a watch whose only endpoint dies', () => {
   });
 
   it.each([5_000, Infinity])(
-    "fails to start after maxSilenceMs, even if the client's timeout is %d ms",
+    "gives up starting after maxSilenceMs, even if the client's timeout is %d ms",
     async (timeoutMs) => {
       const world = new World(0);
       await using client = world.client({ endpoints: 'n1:1', timeoutMs });
@@ -184,7 +184,7 @@ it('a client that was given only TLS endpoints follows no unencrypted address', 
 });
 
 describe('a client whose own cluster is still running', () => {
-  it('does not count the time that it spent connected as time without contact with its cluster', async () => {
+  it('does not count the duration of a working connection as time without contact', async () => {
     const world = new World(0);
     const own = place(world, 'n1:1', 'a');
     await using client = world.client({ endpoints: 'n1:1,n2:1' });

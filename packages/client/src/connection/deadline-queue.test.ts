@@ -40,7 +40,7 @@ it('the queue expires each item at its deadline, with one timer per distinct tim
   expect([clock.timers, open.size]).toEqual([0, 0]);
 });
 
-it('the queue does not expire a removed item, and expires no item early', async () => {
+it('the deadline queue expires no item early, and no item that was removed', async () => {
   const first = add('a');
   await clock.advance(60);
   add('b');
@@ -102,7 +102,7 @@ it('clearing the queue returns all items and stops the timers', async () => {
   expect(expired).toEqual([]);
 });
 
-it('the queue expires many items over several ticks, so that answers can still arrive for the last ones', async () => {
+it('the deadline queue spreads a large number of expirations over several ticks, so that answers can arrive in between', async () => {
   for (let more = 0; more < 2_500; more++) add('a');
   const last = add('b');
   clock.schedule(99, () => {

@@ -9,7 +9,7 @@ function callOf(number: number): Call {
 }
 
 describe('the calls in flight', () => {
-  it('are found by their ids, no matter which calls stay open for a long time', () => {
+  it('are found by their ids, in whatever order they complete', () => {
     fc.assert(
       fc.property(fc.array(fc.nat(3), { maxLength: 600 }), (choices) => {
         const inFlight = new InFlight();

@@ -4,7 +4,7 @@ import { World } from '../testing/world.test.support.ts';
 import { FakeServer } from '../testing/fake-server.test.support.ts';
 
 describe('the search for the leader', () => {
-  it('follows the leader hint in a follower’s welcome, and tries other endpoints while the leader’s address is unknown', async () => {
+  it('tries the other endpoints if a follower names a leader whose address is unknown', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = 'n3';
     await world.until(world.client().put('k', 'v'));
@@ -64,7 +64,7 @@ describe('the search for the leader', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it('cycles through the endpoints with growing waits until the deadline while there is no leader', async () => {
+  it('keeps cycling through the endpoints until the deadline if there is no leader', async () => {
     const world = new World(3);
     for (const server of world.servers) server.leader = null;
     const error = await world.failure(world.client().put('k', 'v'));
@@ -145,7 +145,7 @@ describe('the search for the leader', () => {
     expect(leader.calls).toHaveLength(1);
   });
 
-  it('avoids another cluster, where its session would mean nothing', async () => {
+  it('does not use a server of another cluster', async () => {
     const world = new World(1);
     const mismatch = new FakeServer('n1');
     mismatch.cluster = 'another';
@@ -158,7 +158,7 @@ describe('the search for the leader', () => {
     expect(mismatch.connections).toBeGreaterThan(0);
   });
 
-  it("avoids an unrelated cluster of the same name, unless the client's own cluster has been gone for a long time", async () => {
+  it("avoids an unrelated cluster of the same name until the client's own cluster has long been unreachable", async () => {
     const world = new World(1);
     const [first, mismatch] = [new FakeServer('n1'), new FakeServer('n1')];
     first.identity = 'a';

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { ConnectSocket } from '../system/ports.ts';
 import { World } from '../testing/world.test.support.ts';
 
-it('a link sends more as soon as its full socket has drained, without waiting for an answer', async () => {
+it('a link resumes sending as soon as its socket has drained, without waiting for an answer', async () => {
   const world = new World(1);
   const taken: (() => void)[] = [];
   const connectSocket: ConnectSocket = (url, handlers) => {

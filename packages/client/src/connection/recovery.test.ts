@@ -53,7 +53,7 @@ describe('a lost connection', () => {
 });
 
 describe('calls that wait behind others', () => {
-  it('reach the new leader when the old leader refuses them one by one, even if the first call was cancelled', async () => {
+  it('reach the new leader even if the first call was cancelled', async () => {
     const world = new World(2);
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -107,7 +107,7 @@ describe('a server that falls silent', () => {
     expect(world.network.open).toBe(1);
   });
 
-  it('is not retried just because other servers still name it as the leader, but is used once it answers again', async () => {
+  it('is avoided until it answers again, even if other servers still name it as the leader', async () => {
     const world = new World(2);
     const client = world.client({ attemptTimeoutMs: 400 });
     await world.until(client.put('k', '1'));
@@ -220,7 +220,7 @@ describe('a refusal', () => {
     expect(world.clock.monotonicNow()).toBeGreaterThan(100);
   });
 
-  it('because of an unfinished upgrade delays that call, while other calls proceed', async () => {
+  it('that is due to an unfinished upgrade delays only the refused call', async () => {
     const world = new World();
     const client = world.client({ session: false });
     let refused = 0;
@@ -272,7 +272,7 @@ describe('a server that violates the protocol', () => {
     expect(world.store.text('k')).toBe('v');
   });
 
-  it.each(bad)('is named in the error if it %s and there is no other server', async (name, spoil) => {
+  it.each(bad)('is named in the error if it is the only server: it %s', async (name, spoil) => {
     const world = new World(1);
     spoil(world);
     const error = await world.failure(world.client().append('k', 'v'));

@@ -18,13 +18,13 @@ function slowWorld(answerMs: number, progressMs: number) {
 }
 
 describe('a slow answer', () => {
-  it('arrives on the first connection, even after the default timeout, as long as its bytes keep coming', async () => {
+  it('is awaited beyond the default timeout as long as its bytes keep arriving', async () => {
     const { world, connectSocket } = slowWorld(12_000, 12_000);
     expect(await world.until(world.client({ connectSocket }).get('k'))).toBeNull();
     expect(world.network.dialled).toHaveLength(1);
   });
 
-  it('still opens a session, although every request to open one takes longer than five seconds', async () => {
+  it('does not prevent a session from opening, even if it takes longer than five seconds', async () => {
     const { world, connectSocket } = slowWorld(8000, 8000);
     const write = world.client({ connectSocket }).put('k', 'v', { timeoutMs: 20_000 });
     await expect(world.until(write)).resolves.toHaveProperty('revision');
@@ -50,7 +50,7 @@ describe('a slow answer', () => {
     expect(world.network.dialled).toHaveLength(2);
   });
 
-  it('arrives in a later attempt if no progress is reported, and the next call has the normal attempt timeout again', async () => {
+  it('that shows no progress arrives on a retry with a longer attempt timeout, which applies only to that call', async () => {
     const { world } = slowWorld(3000, 0);
     const client = world.client({ timeoutMs: 15_000 });
     expect(await world.until(client.get('k'))).toBeNull();
@@ -62,7 +62,7 @@ describe('a slow answer', () => {
 });
 
 it.each([1, 3])(
-  'a client with a handshake of 4 s connects to a cluster of %i servers, and keeps only one connection',
+  'a client keeps only one connection even if handshakes take 4 s (servers: %i)',
   async (size) => {
     const world = new World(size);
     const connectSocket: ConnectSocket = (url, handlers) =>

@@ -40,7 +40,7 @@ describe('an unreachable leader', () => {
     expect([world.network.dialled, follower.asked]).toEqual([['n1:1'], 1]);
   });
 
-  it('is used as soon as it can be reached, while pending replies still come through the follower', async () => {
+  it('is used directly as soon as it becomes reachable', async () => {
     const { world, follower, leader } = setUp();
     const client = world.client();
     await world.until(client.put('k', ''));
@@ -90,7 +90,7 @@ describe('an unreachable leader', () => {
     expect(next.calls).toHaveLength(1);
   });
 
-  it('may have died if it was reachable before, so the client waits before it uses a follower', async () => {
+  it('that was reachable before may have died, so the client waits before it uses a follower', async () => {
     const world = new World(3);
     const followers = [1, 2].map((place) => {
       const follower = new Follower(`n${place}`, world.store, 'n3', 'http://n3:1');

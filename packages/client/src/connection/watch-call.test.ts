@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { encodeWatch } from '../wire/index.ts';
 import { WatchCall, type WatchCallOptions } from './watch-call.ts';
 
-it('a watch keeps no slab of memory alive for its request', () => {
+it('the request of a watch does not keep a larger shared buffer in memory', () => {
   const range = { key: new Uint8Array(100), end: null };
   const body = encodeWatch({ range, since: 1, waitMs: 1, previous: false, only: 'all' });
   const open = { add: () => undefined };

@@ -5,7 +5,7 @@ import { toRange } from '../wire/index.ts';
 import { deleteRange } from './delete-range.ts';
 import { PLAIN, scripted } from './scripted-backend.test.support.ts';
 
-it('deleteRange does not report the outcome none if a later batch fails', async () => {
+it('deleteRange reports an unknown outcome if it fails after deleting some of the keys', async () => {
   let deletions = 0;
   const backend = scripted((action) => {
     if (action.do === 'get')

@@ -20,7 +20,7 @@ it('a transaction makes all its reads at one revision, even if they start concur
   expect(asked).toEqual([0, 7, 7]);
 });
 
-it('a transaction copies a buffer when it is put, and reads the copy back as JSON', async () => {
+it('a transaction reads back the value that was put, even if the caller has changed the buffer since', async () => {
   const backend = scripted(() => expect.unreachable());
   const draft = new Draft(backend, PLAIN, new TransactionDeadline(backend, {}));
   const buffer = Buffer.from('[1]');

@@ -18,7 +18,7 @@ async function listed(): Promise<KeyValue[]> {
 }
 
 describe('a key that was read', () => {
-  it("contains only its own part of the page, without the scope's prefix", async () => {
+  it("exposes only its own bytes of the response, without the scope's prefix", async () => {
     const [first, second] = await listed();
     expect([first?.keyBytes, first?.value, first?.json()]).toEqual([
       bytesOf('é'),

@@ -60,7 +60,7 @@ describe('after an outage', () => {
     expect([errors, model.leases.size]).toEqual([3, 0]);
   });
 
-  it('a client that waits for a lock without a timeout keeps waiting, although its lease has ended', async () => {
+  it('a client that waits for a lock without a timeout keeps waiting even if its lease has ended', async () => {
     const first = await world.until(kv.lock('job', HOUR));
     const second = kv.lock('job');
     await world.clock.advance(1_000);
@@ -89,7 +89,7 @@ describe.each<[string, (options: CallOptions) => Promise<unknown>]>([
   });
 });
 
-it('aborting the signal of withLock ends its final requests during an outage', async () => {
+it('withLock stops retrying its final requests during an outage when its signal is aborted', async () => {
   const stop = new AbortController();
   const run = kv.withLock('job', cut, { ...HOUR, signal: stop.signal });
   world.clock.schedule(1_000, () => stop.abort());
@@ -101,7 +101,7 @@ it.each([
   ['whose grant is answered after 9 s', 9_000, 1],
   ['that expires before its grant is answered', 12_000, 1],
   ['whose renewals take 4 s each', 4_000, Infinity],
-])('a lease %s is not lost', async (_, delayMs, count) => {
+])('a lease survives slow answers: a lease %s', async (_, delayMs, count) => {
   delayAnswers(delayMs, count);
   if (delayMs > 10_000) world.clock.schedule(10_000, () => model.end(1));
   const lease = await world.until(kv.lease({ timeoutMs: 60_000 }));

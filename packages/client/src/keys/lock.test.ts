@@ -46,7 +46,7 @@ describe('a lock', () => {
   it.each([
     ['deleted', (key: string) => kv.delete(key)],
     ['put without its lease', (key: string) => kv.put(key, 'mine')],
-  ])('is lost when its key is %s, and its lease is then revoked', async (_, take) => {
+  ])('is lost and has its lease revoked when its key is %s', async (_, take) => {
     const lock = await kv.lock('jobs');
     await take(lock.key);
     await until(

@@ -56,7 +56,7 @@ class Counter {
 const forever = (): Promise<never> => new Promise(() => undefined);
 
 describe('transactions on one key', () => {
-  it('run at most twice each if they come from one client, and leave no timer behind', async () => {
+  it('run at most twice each if they come from one client', async () => {
     const store = new Counter();
     const client = store.connect();
     await store.all(200, () => store.increment(client));
@@ -82,7 +82,7 @@ describe('transactions on one key', () => {
   });
 
   it.each(['one client', 'many clients'])(
-    'all finish although they are slow, if they come from %s',
+    'from %s all finish, even if they are slow',
     async (whose) => {
       const store = new Counter();
       const client = store.connect();
@@ -93,7 +93,7 @@ describe('transactions on one key', () => {
   );
 
   it.each(['hangs', 'awaits a transaction on the same key'])(
-    'do not wait long for a queued function that %s',
+    'are not blocked for long by an earlier transaction whose function %s',
     async (how) => {
       const store = new Counter();
       const client = store.connect();
@@ -114,7 +114,7 @@ describe('transactions on one key', () => {
   );
 });
 
-it("a transaction commits even if its function outlasts the client's timeout, provided that the call has no timeout of its own", async () => {
+it("the client's default timeout does not limit how long the function of a transaction may run", async () => {
   const store = new Counter();
   const client = store.connect();
   await store.clock.until(store.increment(client, () => store.sleep(2 * client.timeoutMs)));

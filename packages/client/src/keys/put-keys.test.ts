@@ -4,7 +4,7 @@ import { decodeTransaction, encodeOutcomes, type Answer } from '../wire/index.ts
 import { putKeys } from './put-keys.ts';
 import { found, item, leaseOf, scripted } from './scripted-backend.test.support.ts';
 
-it("a put with ttlMs does not revoke the key's old lease if another write has just attached the key to that lease again", async () => {
+it("a put with ttlMs does not revoke the key's old lease if another write has just reused that lease", async () => {
   let [lease, oldLease, isDeleted] = [0, 0, false];
   const send = (body: Uint8Array): Promise<Answer> => {
     const { if: conditions, then } = decodeTransaction(body);

@@ -6,7 +6,7 @@ import { PLAIN } from './scripted-backend.test.support.ts';
 import { Watch } from './watch.ts';
 
 describe('a watch with the option initial', () => {
-  it('delivers the keys of one revision and then each later change, even if the reader leaves its loop after every event', async () => {
+  it('delivers the existing keys first, and then each later change', async () => {
     const store = new FollowedStore();
     store.write({ put: 'a', value: '1' }, { put: 'b', value: '1' });
     store.model.pageKeys = 1;

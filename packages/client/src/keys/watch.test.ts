@@ -16,7 +16,7 @@ it('a watch ends if it is aborted before it has begun', async () => {
   expect(query).toHaveBeenCalledOnce();
 });
 
-it('a watch with `since: 0` begins at `ready`, not when its loop starts', async () => {
+it('a watch with `since: 0` starts from the revision at the call of ready(), not at the start of iteration', async () => {
   const query = vi.fn().mockResolvedValue({ revision: 7 });
   const open = vi.fn<Backend['watch']>(() => ({
     promise: new Promise(() => undefined),
@@ -30,7 +30,7 @@ it('a watch with `since: 0` begins at `ready`, not when its loop starts', async 
   expect(open.mock.calls[0]?.[1]).toBe(8);
 });
 
-it('a watch resumes in the middle of a revision, and counts the revision as delivered only after its last event', async () => {
+it('a watch counts a revision as delivered only after its last event, and can resume in the middle of it', async () => {
   const changes = ['a', 'b', 'c'].map((key) => encodeChange({ item: item(key, 5), previous: null }));
   const page = { succeeded: true, revision: 5, current: null, session: 0, result: Buffer.concat(changes) };
   const backend = scripted(
@@ -49,7 +49,7 @@ it('a watch resumes in the middle of a revision, and counts the revision as deli
   expect([await takeOne(), await takeOne(), await takeOne()]).toEqual(['a 4', 'b 4', 'c 5']);
 });
 
-it('a watch ends when its signal is aborted, even if it has received more events', async () => {
+it('a watch ends when its signal is aborted, even if it still has undelivered events', async () => {
   const changes = [5, 5, 6].map((revision) => encodeChange({ item: item('k', revision), previous: null }));
   const backend = scripted(
     () => expect.unreachable(),

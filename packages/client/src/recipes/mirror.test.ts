@@ -31,7 +31,7 @@ function unavailable(): never {
 afterEach(() => void vi.restoreAllMocks());
 
 describe('a mirror', () => {
-  it('emits one change event for each revision in a page, while the copy is at that revision', async () => {
+  it('emits one change event per revision, and shows the state of that revision to the listener', async () => {
     const { store, mirror, changes } = await open();
     expect([mirror.size, mirror.revision, mirror.has('f/b'), mirror.get('other')]).toEqual([
       2,
@@ -59,7 +59,7 @@ describe('a mirror', () => {
     expect([show(begun), show(unused), show(mirror)]).toEqual(['f/d=1', 'f/b=1 f/d=1', 'f/b=2 f/c=2']);
   });
 
-  it('orders keys by their bytes, and holds identical items whether they came from a read or from the watch', async () => {
+  it('holds the same items in the same byte order, whether they came from a read or from the watch', async () => {
     const { store, mirror } = await open();
     store.write(put('f/😀', 'late'), put('f/\uFF5E', 'early'));
     await store.deliver();
@@ -102,7 +102,7 @@ describe('a mirror', () => {
     },
   );
 
-  it('does not mistake a revision of a replaced cluster for one of the new cluster', async () => {
+  it('does not confuse revisions of the old cluster with those of the cluster that replaced it', async () => {
     const { store, mirror, changes, clock } = await open();
     const lost = mirror.waitFor(2);
     store.replace();
@@ -116,7 +116,7 @@ describe('a mirror', () => {
   it.each([
     ['the client is cut off', (store: FollowedStore) => void (store.onQuery = unavailable)],
     ['its watch is behind the leader', (store: FollowedStore) => void store.write(put('f/b', '2'))],
-  ])('stays current for only maxLagMs once %s', async (_, disturb) => {
+  ])('stops being current after maxLagMs if %s', async (_, disturb) => {
     const { store, mirror, clock } = await open({ maxLagMs: 1_000 });
     const told: boolean[] = [];
     mirror.on('current', (isCurrent) => told.push(isCurrent));
@@ -138,7 +138,7 @@ describe('a mirror', () => {
     expect(mirror.current).toBe(false);
   });
 
-  it('waits for a revision, until the timeout or the signal', async () => {
+  it('waits for a revision unless the wait times out or is aborted', async () => {
     const { store, mirror, clock } = await open();
     const revision = store.write(put('f/b', '2'));
     await expect(clock.until(mirror.waitFor(revision))).rejects.toMatchObject({ code: 'timeout' });
@@ -166,7 +166,7 @@ describe('a mirror', () => {
   });
 
   it.each([true, false])(
-    'ends with a visible error when it loses its rights (with a listener: %s)',
+    'ends with a visible error when it loses its permissions (with a listener: %s)',
     async (listens) => {
       const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
       const { store, mirror, clock } = await open();

@@ -41,7 +41,7 @@ it('the address chooser falls back to a node that is not ready if no other node 
   expect(await choose([REFUSING, REFUSING])).toBeUndefined();
 });
 
-it('the address chooser waits longer for a distant node each time that the caller asks again', async () => {
+it('the address chooser extends its wait for a distant node with each new attempt', async () => {
   const { choose } = setUp();
   const distant: Node = { state: 'ready', afterMs: 900 };
   const nodes = [UNREADY, distant];

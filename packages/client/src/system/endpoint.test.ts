@@ -41,7 +41,7 @@ describe('an endpoint', () => {
 });
 
 describe('a list of endpoints', () => {
-  it('may be a string or an array, and loses its duplicates', () => {
+  it('may be a string or an array, and is deduplicated', () => {
     expect(parseEndpoints('a:1, b:2,a:1,')).toEqual(['http://a:1', 'http://b:2']);
     expect(parseEndpoints(['a:1', 'http://A:1', 'b:2,c:3'])).toEqual([
       'http://a:1',

@@ -79,7 +79,7 @@ describe('over real sockets', () => {
     expect(server.store.sessions.size).toBe(0);
   });
 
-  it('a client skips an address that never responds, one that refuses connections and one that sends garbage', async () => {
+  it('a client skips addresses that are silent, refuse connections or send garbage', async () => {
     await using silent = await listenTcp();
     await using nonsense = await listenTcp((socket) => socket.end('220 mail.example ESMTP\r\n'));
     const gone = await listenTcp();
@@ -121,7 +121,7 @@ describe('over real sockets', () => {
     ['an error', undefined, /404/],
     ['too much', `"${'x'.repeat(1_100_000)}"`, /1048576/],
   ])(
-    'a server is reported as unreachable if it answers the status request with %s',
+    'a server is reported as unreachable if its status response is unusable: %s',
     async (_, body, reason) => {
       await using listening = await listen(new FakeServer('n1'), () => body);
       await using client = createClient({ endpoints: [listening.endpoint] });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { linkSignals } from './abort.ts';
 
-it('linkSignals adds only one listener to a signal for any number of links, and removes it after the last unlink', () => {
+it('linkSignals shares one listener among all links to a signal, and removes it with the last link', () => {
   const { signal } = new AbortController();
   const links = Array.from({ length: 50 }, () => linkSignals(signal));
   expect(getEventListeners(signal, 'abort')).toHaveLength(1);

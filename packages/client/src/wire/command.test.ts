@@ -152,7 +152,7 @@ describe('a command', () => {
     );
   });
 
-  it('is stamped in place, with nothing else changed', () => {
+  it('can have its session and time set in place, without any other change', () => {
     fc.assert(
       fc.property(
         requests,
@@ -169,7 +169,7 @@ describe('a command', () => {
     );
   });
 
-  it('has only one encoding: any bytes that can be decoded are encoded to the same bytes again', () => {
+  it('has only one encoding, so decoding and re-encoding gives the same bytes', () => {
     const almost = fc
       .tuple(requests, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }))
       .map(([request, changes]) => {
@@ -212,7 +212,7 @@ describe('a command', () => {
     ['whose key is empty', (encoded) => encoded.with(28, 0), 'invalid_request'],
     ['whose session is negative', (encoded) => encoded.with(23, 0xc0), 'invalid_request'],
     ['whose time is not a number', (encoded) => encoded.with(15, 0x7f).with(14, 0xf8), 'invalid_request'],
-  ])('%s is refused', (_, spoil, code) => {
+  ])('is refused if it is malformed: a command %s', (_, spoil, code) => {
     const encoded = encodeCommand(
       { op: 'put', key: text('k'), value: text('v') },
       { session: 5, sequence: 1, floor: 1 },
@@ -241,7 +241,7 @@ describe('a command', () => {
     expect(check({ op: 'cas', key: text('k'), expected: null, value: text('vvvv') })).toBe('value_too_large');
   });
 
-  it('that expects a missing key but has an expected value is refused', () => {
+  it('is refused if it expects both a missing key and a value', () => {
     const encoded = encodeCommand({ op: 'cas', key: text('k'), expected: text('a'), value: text('b') });
     expect(() => decodeCommand(encoded.with(1, 0))).toThrow('missing');
   });

@@ -36,7 +36,7 @@ describe('a frame of items', () => {
     );
   });
 
-  it('that is truncated is refused, unless it ends exactly between two items', () => {
+  it('is refused if it is truncated anywhere but between two items', () => {
     fc.assert(
       fc.property(items, fc.nat(), (given, cut) => {
         const frame = encodeItems(FRAME_REQUESTS, given);
@@ -86,7 +86,7 @@ describe('a welcome', () => {
     ['with an address that is a number', frameOf({ ...welcome, leaderUrl: 7400 })],
     ['with a limit of zero', frameOf({ ...welcome, limits: { ...DEFAULT_LIMITS, inFlight: 0 } })],
     ['with a limit that is text', frameOf({ ...welcome, limits: { ...DEFAULT_LIMITS, keyBytes: '9' } })],
-  ])('%s is refused', (_, frame) => {
+  ])('is refused if it is malformed: a frame %s', (_, frame) => {
     expect(() => decodeWelcome(frame)).toThrow(WireError);
   });
 

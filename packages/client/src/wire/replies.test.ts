@@ -42,7 +42,7 @@ describe('replies in a frame', () => {
 });
 
 describe('numbers in bytes', () => {
-  it('are read and written as by a DataView, at any offset', () => {
+  it('are read and written the same way as with a DataView, at any offset', () => {
     const bytes = new Uint8Array(24);
     const view = new DataView(bytes.buffer);
     for (const at of [0, 1, 2, 3, 7])

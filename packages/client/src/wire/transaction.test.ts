@@ -174,7 +174,7 @@ describe('transactions, their results, and watches', () => {
     );
   });
 
-  it('are limited in their parts, depth, keys and values', () => {
+  it('are refused if they exceed the limits on size or nesting', () => {
     const nothing = { if: [], then: [], else: [] };
     const codeOf = (each: Transaction): string | undefined => {
       try {

@@ -41,7 +41,7 @@ it('the applier frees the entries of a long replay as it applies them', async ()
   expect(entries.filter((entry) => entry.deref() !== undefined).length).toBeLessThan(1_000);
 });
 
-it('the applier keeps only a small part of a long backlog in memory, and reads the remaining, durable entries from the log', async () => {
+it('the applier keeps only a small part of a long backlog in memory, and reads the rest from the log', async () => {
   const [clock, data] = [new VirtualClock(), new Uint8Array(1_048_576)];
   const entryAt = (index: number): Entry => ({
     index: logIndex(index),

@@ -43,7 +43,7 @@ async function withWrite(options: Partial<NodeOptions<string>> = {}) {
 
 describe('a member that loses its data and rejoins with the same id', () => {
   it.each(['an empty', 'an older'])(
-    'learns of the loss from a heartbeat if it has %s disk, and votes for no node that lacks an acknowledged write',
+    'votes for no node that lacks an acknowledged write, once a heartbeat has revealed that it has %s disk',
     async (kind) => {
       const { cluster, holder, copy, warnings, loseLeader, expectWriteSurvives } = await withWrite();
       if (kind === 'an empty') await cluster.start(holder.id);
@@ -74,7 +74,7 @@ describe('a member that loses its data and rejoins with the same id', () => {
     await cluster.until(() => cluster.member(holder.id).machine.text === 'awxy');
   });
 
-  it('warns when it votes with an empty log, and the former leader then reports the resulting conflict', async () => {
+  it('warns when it votes with an empty log', async () => {
     const { cluster, leader, holder, late, warnings } = await withWrite();
     cluster.hub.cut.clear();
     cluster.hub.cut.add(leader.id);
@@ -88,7 +88,7 @@ describe('a member that loses its data and rejoins with the same id', () => {
   it.each([
     ['keeps what it is told was committed', true],
     ['ignores a committed position that its log does not hold', false],
-  ])('can elect another leader, and the restarted former leader then %s', async (_, isHeld) => {
+  ])('can help to elect another leader (case: after a restart, the former leader %s)', async (_, isHeld) => {
     const options: { committed?: LogPosition } = {};
     const { cluster, leader, holder, late, warnings, run, loseLeader } = await withWrite(options);
     const { term, commit } = leader.node.status();

@@ -72,7 +72,7 @@ describe('snapshot()', () => {
           yield await Promise.resolve('abc');
         })(),
     ],
-  ])('that returns %s causes an error that says so, and the log is kept', async (kind, snapshot) => {
+  ])('causes an error that names the wrong type if it returns a value of type %s', async (kind, snapshot) => {
     const { node, events, write, restart } = await single({ snapshot }, { keepEntries: 0 });
     await write('abc');
     expect(await node.takeSnapshot()).toBe(false);
@@ -106,7 +106,7 @@ describe('snapshot()', () => {
     expect((await restart()).machine.text).toBe('abc');
   });
 
-  it('as an async generator sees the state at the time of the call, however late its chunks are read', async () => {
+  it('captures the state at the time of the call, even if it is an async generator that is read later', async () => {
     const machine = new TextMachine();
     machine.snapshot = async function* () {
       yield await Promise.resolve(bytes(machine.text));
@@ -134,7 +134,7 @@ describe('a stored snapshot of 0 bytes', () => {
     return first;
   }
 
-  it('is ignored, and the state is rebuilt from the log, if the log is complete', async () => {
+  it('is ignored if the state can be rebuilt from the log', async () => {
     const { machine, events } = await (await stored(1_000)).restart();
     expect(machine.text).toBe('abc');
     expect(events[1]).toMatchObject({ code: 'empty_snapshot', message: saying(/rebuilt from the log/) });
@@ -235,7 +235,7 @@ describe('a caller', () => {
     expect(warned).toHaveBeenCalledOnce();
   });
 
-  it('can make the node fail when a callback throws, and gets a process warning of the failure if it has no listener', async () => {
+  it('can choose to make a throwing callback fail the node, which emits a process warning if there is no listener', async () => {
     const warned = vi.spyOn(process, 'emitWarning').mockImplementation(ignore);
     const { node, until } = await single({}, { onEvent: undefined, callbackErrors: 'fail' });
     node.read(() => void JSON.parse(''));

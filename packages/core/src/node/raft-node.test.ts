@@ -235,7 +235,7 @@ describe('a running node', () => {
     });
 
     it.each([0, 30, 70])(
-      'processes all ticks that are due before each input, when the leader is cut off after %i ms',
+      'processes all due ticks before each input (leader cut off after %i ms)',
       async (ms) => {
         const offsets = new Map<NodeId, Set<number>>();
         let isWatched = false;
@@ -395,7 +395,7 @@ describe('a running node', () => {
   );
 
   it.each([0, 2])(
-    'replaces a lost snapshot that a follower needs, with %i entries after that snapshot',
+    'replaces a lost snapshot that a follower needs (entries after the snapshot: %i)',
     async (later) => {
       const { leader, behind } = await startWithFollowerBehind(1_000);
       await leader.node.takeSnapshot();

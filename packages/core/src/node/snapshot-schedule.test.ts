@@ -18,7 +18,7 @@ describe('the next snapshot', () => {
     [20, 128],
     [300, 300],
   ])(
-    'is due, after a snapshot of %d MiB, once %d MiB of commands have been applied',
+    'is due later after a larger snapshot: a snapshot of %d MiB allows %d MiB of commands',
     async (snapshotMib, expected) => {
       const schedule = new SnapshotSchedule({ random });
       for await (const chunk of schedule.measure(snapshotOf(snapshotMib))) expect(chunk).toBe(MIB);

@@ -90,7 +90,7 @@ describe('a node', () => {
     await again.stop();
   });
 
-  it('tells members that are added later the addresses of the initial members', async () => {
+  it('passes the addresses of the initial members on to members that are added later', async () => {
     const { hub, start, until, leads } = setUp();
     await expect(start(a, { addresses: { b: '10.0.0.2:7000' } })).rejects.toMatchObject({
       code: 'invalid_argument',
@@ -119,7 +119,7 @@ describe('a node', () => {
 });
 
 describe('a node that starts from a large snapshot', () => {
-  it('takes its next snapshot no sooner than if it had written the large snapshot itself', async () => {
+  it('takes the size of that snapshot into account when it schedules the next one', async () => {
     const { start, until, logStore } = setUp();
     const snapshotStore = new MemorySnapshotStore();
     const mib = new Uint8Array(1_048_576);

@@ -11,7 +11,7 @@ class StallingClock extends VirtualClock {
   }
 }
 
-it('the ticker does not count a stall before an input as silence of the leader after that input', () => {
+it('the ticker does not count a stall towards the election timeout if an input follows the stall', () => {
   const clock = new StallingClock();
   let [idleTicks, taken] = [0, 0];
   const ticker = new Ticker(clock, 20, {
@@ -28,7 +28,7 @@ it('the ticker does not count a stall before an input as silence of the leader a
   expect(taken).toBe(1);
 });
 
-it('a leader that stalls between the inputs of one turn catches up on at most one heartbeat interval of ticks', () => {
+it('the ticker of a leader makes up at most one heartbeat interval after a stall between two inputs', () => {
   const clock = new StallingClock();
   let taken = 0;
   const ticker = new Ticker(clock, 20, {

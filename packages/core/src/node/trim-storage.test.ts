@@ -22,7 +22,7 @@ async function hasEntry({ log }: RunningMember, index: number): Promise<boolean>
   return (await log.read(logIndex(index), logIndex(index), 1)) !== null;
 }
 
-it('trimStorage keeps one snapshot and none of the entries that it covers, and the node can restart from that snapshot', async () => {
+it('trimStorage keeps a single snapshot, and deletes the entries that the snapshot covers', async () => {
   await follower.node.takeSnapshot();
   const prune = vi.spyOn(follower.snapshots, 'prune');
   expect(await follower.node.trimStorage()).toBe(true);

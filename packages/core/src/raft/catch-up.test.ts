@@ -9,7 +9,7 @@ function wait(catchUp: CatchUp, ticks: number): void {
 }
 
 describe('a new member', () => {
-  it("has caught up once it holds the leader's log as of the start of the round, if the round took less than an election timeout", () => {
+  it('has caught up once it completes a round of replication within an election timeout', () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, LIMIT - 1);
     catchUp.reached(99, 150, 150);
@@ -18,7 +18,7 @@ describe('a new member', () => {
     expect(catchUp.done).toBe(true);
   });
 
-  it("has not caught up if the round took an election timeout, and starts another round up to the leader's new last entry", () => {
+  it('needs another round of replication if a round took a whole election timeout', () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, LIMIT);
     catchUp.reached(100, 150, 150);
@@ -39,7 +39,7 @@ describe('a new member', () => {
     }
   });
 
-  it('has caught up after a slow round if it holds all committed entries, because the voters are then no faster', () => {
+  it('has caught up even after a slow round if it holds all committed entries', () => {
     const catchUp = new CatchUp(100, LIMIT);
     wait(catchUp, 3 * LIMIT);
     catchUp.reached(100, 150, 100);

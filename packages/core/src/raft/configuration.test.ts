@@ -141,7 +141,7 @@ describe('a configuration', () => {
     expect(decodeConfiguration(bytes('{"__proto__":{"voters":[]}}'))).toMatch(/^unknown field "__proto__"/);
   });
 
-  it('is refused if its encoding is truncated, and is refused or still valid if one byte is changed', () => {
+  it('is never decoded as an invalid configuration from truncated or corrupted bytes', () => {
     fc.assert(
       fc.property(anyConfiguration, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, where, change) => {
         const data = encodeConfiguration(value);

@@ -58,7 +58,7 @@ describe('a snapshot that contradicts committed entries', () => {
     ['another term where an entry is committed', snapshotAt(3, 2)],
     ['an earlier term where the last one is committed', snapshotAt(6, 1)],
     ['a fallen term behind what is committed', snapshotAt(9, 1)],
-  ])('is refused and reported, both when it is offered and when it has arrived, if it has %s', (_, meta) => {
+  ])('is refused and reported, whether it is offered or has arrived (case: %s)', (_, meta) => {
     const cluster = twoTerms();
     const before = picture(cluster, 'n3');
     expect(offered(cluster, meta)).toEqual([IGNORED, { type: 'snapshot-answer', accepted: false }]);

@@ -58,7 +58,7 @@ function read(cluster: ScriptedCluster, name: string): () => boolean {
 }
 
 describe('heartbeats', () => {
-  it('are skipped during steady appends, and announce the last commit one interval after the last append', () => {
+  it('are skipped during steady appends, and resume one interval after the last append', () => {
     const cluster = ledByN1();
     expect(heartbeats(cluster, 42, () => write(cluster))).toEqual([]);
     expect(heartbeats(cluster, 5)).toEqual(['5:n2', '5:n3']);
@@ -77,7 +77,7 @@ describe('heartbeats', () => {
     expect(heartbeats(cluster, 10, () => write(cluster, 'n3'))).toEqual(['5:n3', '10:n3']);
   });
 
-  it('keep the leader in office while its followers’ disks hang, even with the shortest election timeout', () => {
+  it('prevent the leader from stepping down while its followers’ disks hang', () => {
     const cluster = ledByN1(3, { electionTicks: 6 });
     heartbeats(cluster, 3, () => write(cluster));
     heartbeats(cluster, 30, () => {
@@ -92,7 +92,7 @@ describe('heartbeats', () => {
     expect(heartbeats(cluster, 10, () => write(cluster))).toEqual(['5:n2', '5:n3', '10:n2', '10:n3']);
   });
 
-  it('are sent to all followers on the same tick again after a read has shifted one follower’s heartbeat', () => {
+  it('are realigned to the same tick after a read has shifted one follower’s heartbeat', () => {
     const cluster = ledByN1();
     heartbeats(cluster, 3, () => {
       read(cluster, 'n1');
@@ -190,7 +190,7 @@ describe('a follower’s request for a read', () => {
   });
 
   it.each([3, 5])(
-    'gets the follower the commit index as soon as the follower holds the entry, without waiting for a tick, among %i nodes',
+    'makes the leader send the commit index as soon as the follower holds the entry (%i nodes)',
     (size) => {
       const cluster = ledByN1(size);
       read(cluster, 'n1');
@@ -211,7 +211,7 @@ describe('a follower’s request for a read', () => {
   );
 });
 
-it('a follower’s sleep ends two ticks before the shortest election timeout', () => {
+it('an idle follower wakes two ticks before the shortest election timeout', () => {
   const [n1, n2] = names('n1', 'n2') as [NodeId, NodeId];
   const config = {
     ...DEFAULT_LIMITS,

@@ -47,7 +47,7 @@ describe('a log that keeps only its tail in memory', () => {
     expect(() => log().truncateFrom(logIndex(6))).toThrow(InvariantError);
   });
 
-  it('refuses term runs that do not cover the range from its base to the first entry in memory', () => {
+  it('refuses a list of terms that does not cover exactly the entries that are not in memory', () => {
     expect(() => new RaftLog(at(2, 1), [], omitted(6, [4, 1]))).toThrow(InvariantError);
     expect(() => new RaftLog(at(2, 1), [], omitted(6, [3, 1], [7, 2]))).toThrow(InvariantError);
     expect(() => new RaftLog(at(2, 1), [], omitted(6))).toThrow(InvariantError);
@@ -70,7 +70,7 @@ describe('a log that keeps only its tail in memory', () => {
     expect([some.isInMemory(5), some.isInMemory(6), some.bytes / each]).toEqual([false, true, 3]);
   });
 
-  it('otherwise behaves like a log that is entirely in memory', () => {
+  it('gives the same results under random operations as a log that is entirely in memory', () => {
     for (let seed = 1; seed <= share(300); seed++) compareWithWhole(seed);
   });
 });
@@ -165,7 +165,7 @@ describe('a leader that keeps only the tail of its log in memory', () => {
     ['sixteen appends', 1_000, 32],
     ['what may be in flight', 6, 6],
   ])(
-    'catches up a follower that was away by reading from its store, %s at a time',
+    'reads entries from its store in batches to catch up a lagging follower (batch limit: %s)',
     (_, maxInflightBytes, most) => {
       const texts = 'abcdefghijklmnopqrstuvwxyz'.repeat(2);
       const cluster = late(texts, { maxInflightBytes });
@@ -202,7 +202,7 @@ describe('a leader that keeps only the tail of its log in memory', () => {
     expect(cluster.node('n1').view.logMemoryBytes).toBe(0);
   });
 
-  it('asks its store only once, and asks for more entries after the loaded entries were sent', () => {
+  it('does not ask its store again for entries that are still being loaded', () => {
     const cluster = late();
     const n1 = cluster.node('n1');
     const asked: string[] = [];

@@ -39,7 +39,7 @@ describe('a quorum', () => {
 describe('the log', () => {
   const log = (): RaftLog => new RaftLog(at(2, 1), [entry(3, 1), entry(4, 2), entry(5, 2), entry(6, 4)]);
 
-  it('knows the terms from its base on', () => {
+  it('knows the term of every index from its base onwards', () => {
     expect([1, 2, 3, 4, 5, 6, 7].map((index) => log().termAt(index))).toEqual([
       undefined,
       1,
@@ -74,7 +74,7 @@ describe('the log', () => {
     expect(() => log().slice(2, 3, 1)).toThrow(InvariantError);
   });
 
-  it('appends only entries that directly follow its end, and can be truncated, compacted and reset', () => {
+  it('appends only contiguous entries, and can be truncated, compacted and reset', () => {
     const some = log();
     expect(() => some.append([entry(8, 4)])).toThrow(InvariantError);
     expect(() => some.append([entry(7, 3)])).toThrow(InvariantError);

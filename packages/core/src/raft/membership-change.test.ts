@@ -153,7 +153,7 @@ describe('an invalid change', () => {
     expect(resolveChanges(THREE, [...parse('+e'), value as unknown as MembershipChange])).toBe(why);
   });
 
-  it('is judged in the usual way for a node that is named like a property of Object.prototype', () => {
+  it('is detected correctly even if a node is named like a property of Object.prototype', () => {
     const named = configuration(ids('constructor'), ids('toString'));
     expect(resolveChanges(named, parse('+constructor'))).toBe('constructor is a voter already');
     expect(resolveChanges(named, parse('+valueOf', '-toString'))).toMatchObject({

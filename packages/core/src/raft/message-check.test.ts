@@ -72,7 +72,7 @@ describe('messages from correct nodes', () => {
   });
 
   it.each(TYPES)(
-    "may be a %s of any term up to a fixed bound, and beyond that bound of a term slightly ahead of the receiver's",
+    "may have a term above the fixed bound only if it is close to the receiver's term: %s",
     (type) => {
       const of = (term: number): object => ({ ...sample(type), term });
       const close = OPEN_TERMS - MAX_TERM_LEAP;
@@ -89,7 +89,7 @@ describe('messages from correct nodes', () => {
 });
 
 describe('a message is impossible', () => {
-  it.each(TYPES)('if it is a %s that contains an invalid number', (type) => {
+  it.each(TYPES)('if it contains an invalid number: %s', (type) => {
     const worse = spoiled(sample(type), NO_NUMBERS);
     expect(worse.length).toBeGreaterThanOrEqual(NO_NUMBERS.length);
     expect(worse.filter((message) => !impossible(message))).toEqual([]);
@@ -98,7 +98,7 @@ describe('a message is impossible', () => {
   const ASKS_IN_TERM_0 = TYPES.filter(
     (type) => !/response|accepted|rejected/.test(type) || /read|propose/.test(type),
   );
-  it.each(ASKS_IN_TERM_0)('if it is a %s of term 0, in which no request is ever sent', (type) => {
+  it.each(ASKS_IN_TERM_0)('if it has term 0, in which no request is ever sent: %s', (type) => {
     const origin = { index: 0, term: 0 };
     const message = sample(type);
     const changed = {
@@ -135,7 +135,7 @@ describe('a message is impossible', () => {
       expect(impossible({ ...sample('timeout-now'), last: { index: 3, term: last } })).toBe(last > 9);
   });
 
-  it('if it is an append with a gap, an overlap, decreasing terms, or terms beyond the term of the message', () => {
+  it('if it is an append whose entries have inconsistent indexes or terms', () => {
     const entry = (index: number, ofTerm: number): object => ({
       index,
       term: ofTerm,

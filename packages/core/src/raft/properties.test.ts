@@ -295,7 +295,7 @@ describe("Raft's five properties under loss, duplication, reordering and crashes
     expect(totals.forwards).toBeGreaterThan(SEEDS / 10);
   });
 
-  it('are checked in runs that produce the same trace from the same seed', () => {
+  it('are checked in deterministic runs: the same seed gives the same trace', () => {
     for (const seed of [7, 8]) expect(run(seed).trace).toEqual(run(seed).trace);
     expect(run(7).trace).not.toEqual(run(8).trace);
   });

@@ -150,7 +150,7 @@ describe('the value that both halves of a joint configuration have reached', () 
 });
 
 describe('a quorum', () => {
-  it('matches the naive definition, for up to five voters in each half of a joint configuration and every overlap of the halves', () => {
+  it('matches the naive definition for all joint configurations with up to five voters in each half', () => {
     const compared = compareAll(
       2,
       (half, choice) => isQuorum(half, (voter) => choice(voter) === 1),
@@ -159,7 +159,7 @@ describe('a quorum', () => {
     expect(compared).toBe(7_296);
   });
 
-  it('overlaps every other quorum of the same configuration, and in a joint configuration is also a quorum of the new voters alone', () => {
+  it('overlaps every other quorum of the same configuration', () => {
     for (const half of allHalves(3)) {
       const quorums: NodeId[][] = [];
       const nodes = nodesIn(half);

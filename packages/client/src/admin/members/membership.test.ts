@@ -44,7 +44,7 @@ describe('the members', () => {
     ]);
   });
 
-  it('can be added, replaced, promoted and removed, and leadership moved', async () => {
+  it('can be added, replaced, promoted and removed, and can transfer leadership', async () => {
     const { client, model, world } = setUp();
     const added = await world.until(client.members.add(' n4:2 ', { role: 'learner' }));
     expect(added).toMatchObject({ id: 'n4..00000001', role: 'learner', peerAddress: 'n4:2', behind: null });
@@ -82,7 +82,7 @@ describe('the members', () => {
     ['nobody to wait for', ({ members }) => members.untilVoter('')],
     ['a blank leader', (client) => client.moveLeader('')],
     ['a deadline of nothing', ({ members }) => members.list({ timeoutMs: 0 })],
-  ])('cannot be managed with %s, and no request is sent', async (_, call) => {
+  ])('are managed only with valid arguments: %s is refused before any request is sent', async (_, call) => {
     const { client, model, world } = setUp();
     expect(await world.failure(call(client))).toMatchObject({ code: 'invalid_argument', outcome: 'none' });
     expect(model.asked).toEqual([]);
@@ -108,7 +108,7 @@ describe('a server', () => {
     expect(world.clock.monotonicNow()).toBe(1000);
   });
 
-  it('that needs seconds to consult a distant leader is waited for, and then receives the change on the same connection', async () => {
+  it('that takes seconds to consult a distant leader still receives the change', async () => {
     const { world, model } = setUp();
     const requests: JsonRequest[] = [];
     const requestJson: RequestJson = (request, signal) => {
@@ -156,7 +156,7 @@ describe('a server', () => {
     expect((await world.until(client.members.remove('n1'))).members).toHaveLength(2);
   });
 
-  it('that makes a change but cannot confirm it, because it was removed, does not make the call fail', async () => {
+  it('that is removed before it can confirm its own removal does not make the call fail', async () => {
     const { client, model, world } = setUp((request) => {
       if (!isChange(request)) return undefined;
       model.answer(request);
@@ -186,7 +186,7 @@ describe('a server', () => {
     ['tells nonsense', { status: 200, body: { cluster: 5 } }],
     ['tells of no list', { status: 200, body: { cluster: 'a', identity: '', leader: null, members: {} } }],
     ['tells of nobody', { status: 200, body: { cluster: 'a', identity: '', leader: null, members: [null] } }],
-  ])('that %s is named in a protocol error', async (_, answer) => {
+  ])('with an invalid response is named in a protocol error (case: the server %s)', async (_, answer) => {
     const { client, world } = setUp(() => answer);
     const error = await world.failure(client.members.list());
     expect(error).toMatchObject({ code: 'protocol' });
@@ -204,7 +204,7 @@ describe('a server', () => {
 });
 
 describe('a change', () => {
-  it('has a longer timeout than other calls, but finding a leader keeps the normal timeout', async () => {
+  it('has a longer timeout than other calls, except while the client looks for a leader', async () => {
     let leaderless = false;
     const { client, world } = setUp((request) => {
       if (leaderless) return httpRefusal(503, 'not_leader', true);

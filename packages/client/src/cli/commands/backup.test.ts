@@ -42,7 +42,7 @@ it('backup --every keeps the newest backup of a series, and leaves files with ot
   ]);
 });
 
-it('backup --keep without --every adds one backup to a series, and deletes no old backup if the new one fails', async () => {
+it('backup --keep without --every deletes old backups only if the new backup succeeds', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
   const denial = { code: 'permission_denied', error: 'no' };
   let isDenied = true;
@@ -89,7 +89,7 @@ it.each([
   ['ahead', [2001, 2099, 2003, 2004, 2005]],
   ['behind', [2001, 2002, 1970, 2004, 2005]],
 ])(
-  'backup --keep keeps the latest backups without a warning, even if the clock was once %s',
+  'backup --keep keeps the latest backups even if the clock was %s during one of them',
   async (_, years) => {
     const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
     const endpoints = await serve((__, response) => response.end(JSON.stringify(answer)));
@@ -157,7 +157,7 @@ it.each([
   ['is behind a linearizable read', { read: 7, backup: 6 }, [], true],
   ['was asked for with --serializable', { read: 7, backup: 7 }, ['--serializable'], true],
 ])(
-  'backup finds its server among several of an earlier release behind one address, and correctly reports a backup that %s',
+  'backup correctly reports whether a backup from an earlier release may be stale: the backup %s',
   async (_, revisions, flags, possiblyStale) => {
     const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
     const { code, stdout } = await runProgram({ args: ['backup', file, ...flags], endpoints });
@@ -172,7 +172,7 @@ it.each([
   },
 );
 
-it('the error does not suggest an old release if the server has abandoned the backup', async () => {
+it('backup does not blame an old release if the server has abandoned the backup', async () => {
   const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '' };
   const endpoints = await serve(({ url = '' }, response) => {
     const ended = url.startsWith('/v1/backups/');

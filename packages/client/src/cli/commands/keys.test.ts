@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { startKeysCli } from '../keys-cli.test.support.ts';
 
-it('put --ttl --if-absent writes a key that expires, and refuses to write it a second time', async () => {
+it('put --ttl --if-absent writes an expiring key only if the key does not exist', async () => {
   await using kv = await startKeysCli();
   expect(await kv.out('put', 'k', 'first', '--ttl', '16.1s', '--if-absent')).toMatch(/^ok, revision/);
   expect([...kv.model.leases.values()]).toEqual([16_100]);

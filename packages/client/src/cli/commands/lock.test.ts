@@ -39,7 +39,7 @@ function stopClock(): VirtualClock {
 }
 
 describe('lease', () => {
-  it('grants, renews, shows, lists and revokes', async () => {
+  it('grants, renews, shows, lists and revokes leases', async () => {
     expect(await kv.out('lease', 'grant', '30s')).toBe('1\n');
     await kv.out('put', '--lease', '1', 'a', 'x');
     expect(await kv.out('lease', 'show', '1')).toBe('lease 1: 30 s of 30 s left\na\n');
@@ -107,7 +107,7 @@ describe('lock', () => {
     expect(existsSync(done)).toBe(true);
   });
 
-  it('stops any processes that outlive a signalled command, before it releases the lock', async () => {
+  it('stops the remaining processes of a signalled command before it releases the lock', async () => {
     const stopped = join(folder, 'stopped');
     const worker = script(`trap ": > ${stopped}; exit" TERM`, WAIT);
     const ended = await supervise('sh', ['-c', '"$@"; true', 'sh', ...worker], {
@@ -138,7 +138,7 @@ describe('lock', () => {
     expect(kv.model.leases.size).toBe(0);
   });
 
-  it('without a command holds the lock until it receives a signal, and makes other clients wait', async () => {
+  it('holds the lock until it receives a signal if no command is given', async () => {
     let send: (signal: NodeJS.Signals) => void = () => undefined;
     const { code, stdout } = await kv.run({
       args: ['lock', 'jobs'],

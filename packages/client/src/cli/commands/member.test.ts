@@ -183,7 +183,7 @@ describe('member', () => {
 });
 
 describe('doctor', () => {
-  it("reports why another server cannot reach a member, since the member's advertised address may be unreachable from the client anyway", async () => {
+  it('reports why one server cannot reach another member', async () => {
     for (const id of ['n1', 'n2', 'n3']) model.set(id, { clientUrl: 'http://127.0.0.1:1' });
     const silent = { code: 'node_unreachable', error: 'n3 does not answer n1: timed out', askedBy: 'n1' };
     answer = (request) => {
@@ -213,7 +213,7 @@ describe('status', () => {
     expect(lines).toHaveLength(5);
   });
 
-  it("fetches a member's status through the endpoint if the member is unreachable, or advertises the endpoint's own address", async () => {
+  it("fetches a member's status through the endpoint if the member cannot be asked directly", async () => {
     model.set('n2', { clientUrl: `http://${listening.endpoint}` });
     model.set('n3', { clientUrl: null });
     answer = (request) => {

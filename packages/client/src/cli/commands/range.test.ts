@@ -178,7 +178,7 @@ function put(key: string): Uint8Array {
 
 describe('a prefix with *', () => {
   it.each(['keys *', 'list a*', 'list a* --count', 'export a*', 'del --prefix a*'])(
-    'gets a hint if %s finds nothing',
+    'causes a hint that * is not a wildcard if `%s` finds nothing',
     async (line) => {
       await kv.out('put', 'ab', '1');
       const { code, stderr } = await kv.cli(...line.split(' '));

@@ -20,7 +20,7 @@ it('import keeps the last line for a repeated key, and export prints that line',
 });
 
 it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}', '{"key":"caf\xe9","value":"1"}'])(
-  'import reports the number of the invalid line %s, and writes nothing',
+  'import writes nothing and reports the line number if a line is invalid: %s',
   async (line) => {
     await using kv = await startKeysCli();
     const stdin = Buffer.from(`${GOOD.repeat(5_000)}${line}\n${GOOD}`, 'latin1');
@@ -115,7 +115,7 @@ describe('the input of import', () => {
     ['{"key":"a","value":"1","lease":7}', 'will not expire'],
     ['{"key":"a","value":"1","note":1.10}', '"note" is ignored'],
     [`{"items":[${GOOD}],"next":"/v1/kv?from=b"}`, 'not complete'],
-  ])('gets a warning if it is %s', (input, message) => {
+  ])('causes a warning if information may be lost: %s', (input, message) => {
     const warnings: string[] = [];
     expect([read(input, warnings), warnings]).toEqual([[['a', '1']], [expect.stringContaining(message)]]);
   });

@@ -83,7 +83,7 @@ it.each<[string, RegExp]>([
     /expected base64, got "\?"; see line 2$/,
   ],
   [nested(9), /nested deeper than 8/],
-])('the transaction %s is refused', (json, message) => {
+])('txn refuses an invalid transaction: %s', (json, message) => {
   expect(() => readTransaction(json)).toThrow(message);
 });
 

@@ -113,7 +113,7 @@ describe('the progress', () => {
     );
   });
 
-  it('begins afresh with every round', () => {
+  it('computes the rate afresh in every round', () => {
     expect(formatProgress(progress, { ...progress, round: 1 }, plan)).toBe('round 2 of 3: 3,000 ops/s');
   });
 

@@ -47,13 +47,13 @@ describe('splitWords', () => {
     [String.raw`"\\host\temp" ".\temp" "path=C:\temp" "D:\\a\new" "%HOME%\temp"`, 5],
     [String.raw`"a\tb\n" "path=C:\\temp" "note:\nb" '.\temp' '' ""`, 0],
     [`--note="a b" 'it'\\''s' "a b" a\\ b`, 0],
-  ])('given %j, gives %d warnings', (line, count) => {
+  ])('warns of suspicious quoting or escapes: %j (warnings: %d)', (line, count) => {
     const warnings: string[] = [];
     splitWords(line, (message) => warnings.push(message));
     expect(warnings).toHaveLength(count);
   });
 
-  it('recovers the words that were quoted', () => {
+  it('returns the original words from a line in which each word is quoted', () => {
     const quote = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
     fc.assert(
       fc.property(fc.array(fc.string()), (words) => {

@@ -7,7 +7,7 @@ it.each([
   ['prompt', false],
   ['denied', false],
 ])(
-  "if Deno's permission for all hosts is %s, whether the client resolves host names itself is %s",
+  'the client resolves host names itself only if Deno permits all hosts (permission: %s, resolves: %s)',
   (state, hasLookup) => {
     vi.stubGlobal('Deno', { permissions: { querySync: () => ({ state }) } });
     onTestFinished(() => void vi.unstubAllGlobals());

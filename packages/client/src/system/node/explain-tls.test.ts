@@ -4,7 +4,7 @@ import { jsonRequests } from './request-json.ts';
 import { webSockets } from './web-socket.ts';
 import { realClock } from './real-clock.ts';
 
-it('requests and WebSockets over TLS explain that the port does not use TLS', async () => {
+it('a TLS request or WebSocket to an unencrypted port fails with an error that says the port does not use TLS', async () => {
   await using kv = await startKeysCli();
   const address = kv.endpoint.replace(/^\w+:\/\//, '');
   const security = { tls: {}, headers: {} };
