@@ -45,7 +45,7 @@ describe('a node that lost entries it had acknowledged', () => {
     });
   });
 
-  it('grants a pre-vote and a vote to a candidate that has all its former entries, if it knows where its log ended', () => {
+  it('votes for a candidate that has all the lost entries, provided that the node knows where its own log ended', () => {
     const refused = damaged(at(2, 2));
     expect(answer(refused, 'pre-vote-request', 4)).toMatchObject({ message: { granted: false } });
     expect(answer(refused, 'vote-request', 4)).toMatchObject({ message: { granted: false, term: 4 } });
@@ -126,7 +126,7 @@ describe('a cluster in which every node has a damaged log', () => {
     expect(termsOf(cluster, 'n2').slice(0, LOG.length)).toEqual(LOG);
   });
 
-  it('waits while an entry is intact on no reachable node, and continues when a node that has the entry returns', () => {
+  it('waits for a node with an intact copy of an entry to return, if no reachable node has one', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4, 5), damagedDiskOf(LOG, 5, 6), diskOf(LOG, 3));
     live(cluster, 'n1', 'n2');
     expect(cluster.leader).toBeUndefined();
@@ -156,7 +156,7 @@ describe('a cluster in which every node has a damaged log', () => {
     expect(termsOf(cluster, 'n1')).toEqual([1, 1, 1, 2]);
   });
 
-  it('repairs a log only with entries from members, and not while there is a live leader', () => {
+  it('accepts entries for a repair only from members, and only while there is no live leader', () => {
     const cluster = clusterOf(damagedDiskOf(LOG, 4), diskOf(LOG, 3), diskOf(LOG, 3));
     const answer = {
       type: 'entries-response',

@@ -162,7 +162,7 @@ describe('a follower that is being probed', () => {
     expect(onTheWay(cluster)).toEqual([[3, 4], [5]]);
   });
 
-  it('by a new leader is sent that leader’s first entry as the probe', () => {
+  it('gets the first entry of a new leader as the probe', () => {
     const cluster = ledByN1();
     cluster.step('n1', { type: 'transfer', to: cluster.node('n2').id });
     cluster.stabilize(({ message }) => message.type !== 'append-request');
@@ -210,7 +210,7 @@ describe('a leader that is cut off from its followers', () => {
     expect(only(cluster.propose('n1', '0123456789'), 'proposed')).toHaveLength(1);
   });
 
-  it('counts no uncommitted bytes, and never a negative number, once it is re-elected and its old entries commit', () => {
+  it('counts zero uncommitted bytes once it has been re-elected and its old entries have committed', () => {
     const cluster = ledByN1({ limits: { maxUncommittedBytes: 30 } });
     cluster.propose('n1', 'twelve bytes');
     stabilizeAmong(cluster, 'n1');

@@ -28,7 +28,7 @@ describe('whether a node may campaign', () => {
     ['a learner', configuration(names('n2'), names('n1')), false],
     ['nobody of the members', configuration(names('n2', 'n3')), false],
     ['a node that knows no members', configuration([]), false],
-  ])('is decided correctly for %s', (_, known, may) => {
+  ])('is decided correctly in this case: %s', (_, known, may) => {
     // The configuration is already committed, and compacted into a snapshot.
     const snapshot = { ...at(3, 1), id: 's3', configuration: known };
     const config = { ...DEFAULT_LIMITS, id: nodeId('n1'), bootstrap: configuration([]), seed: 1 };

@@ -191,7 +191,7 @@ describe('a membership change', () => {
     await node.stop();
   });
 
-  it('gives the transport no address for a member that has none, even if the member is named like a property of Object.prototype', async () => {
+  it('gives the transport no address for a member that is named "constructor" and has no address', async () => {
     const alone = new Alone();
     const told: unknown[] = [];
     const transport = alone.hub.transport(alone.id);

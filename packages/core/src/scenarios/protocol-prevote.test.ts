@@ -118,7 +118,7 @@ describe('when the requests of two pre-candidates cross', () => {
     ]);
   });
 
-  it('the node with the newer log asks again, because its rival may have refused while it still expected to hear from the leader', () => {
+  it('the node with the newer log repeats a request that its rival refused earlier, and wins', () => {
     const cluster = ledByN1();
     cluster.propose('n1', 'x');
     stabilizeAmong(cluster, 'n1', 'n3');

@@ -53,12 +53,12 @@ describe("the part of the leader's log that follows a snapshot being sent to a f
     return cluster.node('n1').view.firstStored;
   }
 
-  it('is kept through only four more snapshots of the leader if the follower does not reduce its lag', () => {
+  it("is kept for only four more of the leader's snapshots if the follower is not catching up", () => {
     const cluster = behind(1);
     expect(Array.from({ length: 5 }, () => compactAgain(cluster))).toEqual([5, 5, 5, 5, 10]);
   });
 
-  it('is kept through any number of snapshots if the follower reduces its lag', () => {
+  it('is kept for any number of snapshots if the follower is catching up', () => {
     const retention = new LogRetention(100);
     for (let count = 1; count < 50; count++)
       expect(retention.outlasts(100 + 50 * count + 100, 100 + 51 * count, 1)).toBe(true);
@@ -158,7 +158,7 @@ describe('a follower that needs compacted entries', () => {
     expect(peerOf(cluster, 'n1', 'n3').state).toBe('replicate');
   });
 
-  it('still gets the snapshot if its log turns out to be longer, but not long enough', () => {
+  it('still gets the snapshot if a late acknowledgement covers only some of the compacted entries', () => {
     const cluster = behind();
     hearRaw(cluster, 'n1', 'n3', { type: 'append-accepted', term: 1, match: 3, round: 0 });
     expect(peerOf(cluster, 'n1', 'n3')).toMatchObject({ state: 'snapshot', match: 3 });

@@ -85,7 +85,7 @@ describe('the wait between elections', () => {
     expect(waits).toEqual([1, 2, 4, 8, 8, 8]);
   });
 
-  it('grows on a voter too, and returns to one election timeout once the voter hears from a leader', () => {
+  it('also grows on a node that only votes, until that node hears from a leader', () => {
     const cluster = ledByN1();
     forgetLeader(cluster, 'n2', 'n3');
     for (const term of [2, 3, 4])
@@ -97,7 +97,7 @@ describe('the wait between elections', () => {
     expect(backoffOf(ticksUntilNextAttempt(cluster, 'n2'))).toBe(1);
   });
 
-  it('does not grow on a node that is cut off, so the node is quick once the partition heals', () => {
+  it('does not grow on a node that is cut off', () => {
     const cluster = ledByN1();
     const waits = Array.from({ length: 6 }, () => backoffOf(ticksUntilNextAttempt(cluster, 'n2')));
     expect(waits).toEqual([1, 1, 1, 1, 1, 1]);

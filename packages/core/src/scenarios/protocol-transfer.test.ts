@@ -140,7 +140,7 @@ describe('a leadership transfer', () => {
     expect(cluster.node('n1').view).toMatchObject({ role: 'follower', transferTo: null, votedFor: 'n2' });
   });
 
-  it('in progress ends when the leader loses its majority, and proposals are accepted again in a later term', () => {
+  it('in progress ends when the leader loses its majority', () => {
     const cluster = ledByN1();
     transfer(cluster, 'n3');
     cluster.drop();
@@ -183,7 +183,7 @@ describe('a leadership transfer', () => {
     },
   );
 
-  it('in progress pauses a membership change that is waiting for a new voter, and the next leader completes the change', () => {
+  it('in progress pauses a pending membership change, which the next leader then completes', () => {
     const cluster = ledByN1({ spares: 1 });
     change(cluster, 'n1', '+n4', '-n1');
     cluster.stabilize(({ from }) => from !== 'n4');

@@ -21,7 +21,7 @@ async function isolate(leader: Member<Ledger, string>): Promise<void> {
 describe('a leader that limits its uncommitted bytes', () => {
   const node = { maxUncommittedBytes: 100 };
 
-  it('refuses commands beyond the limit without appending them, and accepts commands again once it is below the limit', async () => {
+  it('refuses commands only while they would exceed the limit', async () => {
     cluster = await ledgers(3, { node });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -45,7 +45,7 @@ describe('a leader that limits its uncommitted bytes', () => {
     expect(leader.machine.texts.filter((text) => text.startsWith('y'))).toHaveLength(1);
   });
 
-  it('accepts one command that exceeds the limit if nothing is uncommitted, but no other command alongside it', async () => {
+  it('accepts a command that is larger than the limit only if it is the sole uncommitted command', async () => {
     cluster = await ledgers(3, { node });
     await one(cluster, 'first');
     const leader = await cluster.elected();

@@ -48,7 +48,7 @@ describe('the entries that stay in the log although a snapshot covers them', () 
     expect(leader.machine.texts).toHaveLength(26);
   });
 
-  it('are extended for a responsive follower with a slow disk, which then needs no snapshot', async () => {
+  it('are kept longer for a follower with a slow disk, so that it needs no snapshot', async () => {
     const [leader, late] = await cast({ snapshotEveryEntries: 10, keepEntries: 2, keepEntriesForSlow: 100 });
     late.log.stuck = true;
     await commit(45, 2);
@@ -75,7 +75,7 @@ describe('the entries that stay in the log although a snapshot covers them', () 
     expect(installed(late)).toBe(1);
   });
 
-  it('are not extended for a follower that does not answer', async () => {
+  it('are not kept longer for a follower that does not answer', async () => {
     const [leader, late] = await cast({
       snapshotEveryEntries: 10,
       keepEntries: 2,
@@ -100,7 +100,7 @@ describe('the entries that stay in the log although a snapshot covers them', () 
     expect(leader.node?.metrics().snapshotsTaken).toBeGreaterThanOrEqual(6);
   });
 
-  it('may be none at all, and a leader with an empty log still brings a new member up to date', async () => {
+  it('are not needed for the leader to bring a new member up to date', async () => {
     const [leader] = await cast({ snapshotEveryEntries: 1_000, keepEntries: 0, keepEntriesForSlow: 0 });
     await commit(20, 3);
     await leader.node?.takeSnapshot();

@@ -22,7 +22,7 @@ async function cast(): Promise<readonly [leader: Server, follower: Server, other
 }
 
 describe('reads on followers', () => {
-  it('see every write that was acknowledged earlier, even if the follower has not yet learned that it is committed', async () => {
+  it('see an acknowledged write even before the follower has learned that it is committed', async () => {
     const [leader, follower] = await cast();
     const { outcome } = await cluster.settled(cluster.propose(leader, 'x'));
     expect(outcome?.ok).toBe(true);
@@ -99,7 +99,7 @@ describe('reads on followers', () => {
     for (const { outcome } of readings) expect(outcome).toMatchObject({ ok: false });
   });
 
-  it('are refused if no leader is known, and when the leader changes', async () => {
+  it('are refused if the leader changes or no leader is known', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.watch = (_from, _to, { type }) => type !== 'read-response';
     const reading = cluster.read(follower);

@@ -64,7 +64,7 @@ describe('commands that a follower forwards', () => {
     expect(follower.machine.texts, 'applied here by the time it is answered').toEqual(['first', ...texts]);
   });
 
-  it('are answered before the next heartbeat, even if they commit just before the follower acknowledges their entries', async () => {
+  it('do not wait for the next heartbeat if they commit just before the follower acknowledges them', async () => {
     const { leader, follower } = await cast({ heartbeatMs: 400, electionTimeoutMs: 2_000 });
     divert('append-accepted', (from, to, message) => {
       if (from === follower.id) cluster.hub.deliver(from, to, message, 2);
@@ -97,7 +97,7 @@ describe('commands that a follower forwards', () => {
     expect(timesApplied('x'), 'nobody sends it again').toBe(0);
   });
 
-  it('are executed once when the request arrives three times, even much later', async () => {
+  it('are executed only once, even if duplicates of the request arrive much later', async () => {
     const { leader, follower } = await cast();
     divert('propose-request', (from, to, message) => {
       for (const delay of [1, 2, 900]) cluster.hub.deliver(from, to, message, delay);
@@ -130,7 +130,7 @@ describe('commands that a follower forwards', () => {
     expect(timesApplied('x')).toBe(1);
   });
 
-  it("are answered only once if the leader's answer arrives twice, and later than the entry itself", async () => {
+  it("are answered only once if the leader's answer is both late and duplicated", async () => {
     const { follower } = await cast();
     divert('propose-accepted', (from, to, message) => {
       for (const delay of [300, 310]) cluster.hub.deliver(from, to, message, delay);
@@ -215,7 +215,7 @@ describe('commands that a follower forwards', () => {
     }
   });
 
-  it('fail with outcome_unknown if the follower hears from no leader that could tell their outcome', async () => {
+  it('fail with outcome_unknown if no leader tells the follower their outcome', async () => {
     const { leader, follower } = await cast();
     let isTaken = false;
     cluster.hub.watch = (_from, to, { type }) => {

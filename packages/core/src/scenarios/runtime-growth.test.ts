@@ -81,7 +81,7 @@ async function growAndShrink(weather?: Weather): Promise<void> {
 }
 
 describe('a cluster that grows from one node to five and then shrinks to a different single node', () => {
-  it('keeps serving throughout, loses no acknowledged write, and answers every read linearizably', async () => {
+  it('keeps serving correctly throughout', async () => {
     await growAndShrink();
     const installed = cluster.members.flatMap(({ events }) =>
       events.filter(({ type }) => type === 'snapshot-installed'),

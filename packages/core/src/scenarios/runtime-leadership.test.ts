@@ -41,7 +41,7 @@ function leads(member: Server): boolean {
 }
 
 describe('stepping down', () => {
-  it('makes the most up-to-date follower the leader at once, and settles the pending proposals', async () => {
+  it('makes the most up-to-date follower the leader at once', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(other.id);
     await cluster.settled(cluster.propose(leader, 'x'));
@@ -64,7 +64,7 @@ describe('stepping down', () => {
     expect(leader.node?.status()).toMatchObject({ role: 'leader', term });
   });
 
-  it('when no node can take over leaves the cluster without a leader, but only until the next election', async () => {
+  it('leaves the cluster without a leader until the next election if no node can take over', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id).add(other.id);
     leader.node?.stepDown();
@@ -85,7 +85,7 @@ describe('a leader that is removed', () => {
     expect(cluster.leader).not.toBe(leader);
   });
 
-  it('merely steps down if it is configured to, and the next leader is elected after an election timeout', async () => {
+  it('can be configured to step down without transferring leadership', async () => {
     const [leader] = await cast({ removedLeader: 'step-down' });
     const removed = leader.node?.changeMembership([{ type: 'remove', id: leader.id }]);
     await cluster.until(() => !leads(leader));
@@ -126,7 +126,7 @@ describe('a leadership transfer', () => {
     expect(transfers(leader), 'one hand-over, whoever asked for it').toEqual([`to ${follower.id}`, 'over']);
   });
 
-  it('that replaces a transfer to another target answers its caller only when the new transfer has ended', async () => {
+  it('that replaces an earlier transfer does not report its result until it has finished', async () => {
     const [leader, follower, other] = await cast();
     cluster.hub.cut.add(follower.id);
     const first = leader.node?.transferLeadership(follower.id) ?? Promise.resolve(true);
@@ -173,7 +173,7 @@ describe('a forced campaign', () => {
 });
 
 describe('forgetting the leader', () => {
-  it('leaves a node open to vote requests and unable to forward reads, until it hears from a leader again', async () => {
+  it('makes a follower refuse reads until it hears from a leader again', async () => {
     const [leader, follower] = await cast();
     follower.node?.forgetLeader();
     expect(follower.node?.status().leader).toBeNull();
@@ -207,7 +207,7 @@ describe("excusing a peer's silence", () => {
     expect(tookMs).toBeLessThan(5_000);
   });
 
-  it('keeps a leader whose followers are silent in office until the excuse is withdrawn', async () => {
+  it('keeps a leader in office despite silent followers, until the excuse is withdrawn', async () => {
     const [leader, follower, other] = await cast();
     leader.node?.excuse(follower.id, 60_000);
     for (const member of [follower, other]) await cluster.crash(member);

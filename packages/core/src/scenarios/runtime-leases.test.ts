@@ -107,7 +107,7 @@ async function marginOf(
 }
 
 describe('leases', () => {
-  it('let the leader answer reads at once and without a message, but only until they expire', async () => {
+  it('let the leader answer reads without sending a message, until they expire', async () => {
     const [leader] = await skewed(1, 1, 1);
     cluster.hub.resetTraffic();
     const reading = cluster.read(leader);
@@ -214,7 +214,7 @@ describe('leases', () => {
     expect(Math.min(...margins)).toBeLessThan(0);
   });
 
-  it('end when the leader asks its successor to campaign, and are not used again in that term', async () => {
+  it('are not used for the rest of the term once the leader has asked a successor to campaign', async () => {
     const [leader, [heir]] = await skewed(1, 1, 3);
     if (heir === undefined) throw new Error('expected followers');
     const { term } = leader.node?.status() ?? {};
@@ -246,7 +246,7 @@ describe('leases', () => {
     expect(stale.outcome).toMatchObject({ ok: false });
   });
 
-  it('are not broken by calls that would make nodes forget the leader, or campaign', async () => {
+  it('stay safe if followers are told to forget the leader and to campaign', async () => {
     const [leader, followers] = await skewed(1 - DRIFT, 1 + DRIFT, 4);
     cluster.hub.cut.add(leader.id);
     for (const { node: follower } of followers) {

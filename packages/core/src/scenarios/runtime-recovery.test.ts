@@ -44,7 +44,7 @@ async function crashAndRestart(stuck: Member<Ledger, string>): Promise<void> {
 describe('a node whose log is written more slowly than its snapshots', () => {
   // After the crash, the stored term is below the snapshot's term. If recover() kept the stored term, the state would
   // be inconsistent, and the node could never start again.
-  it('restarts after a crash from a snapshot that it received', async () => {
+  it('that crashes can restart from a snapshot that it received', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntriesForSlow: 0 } });
     const stuck = await stickFollower();
     await bringUpToDate(stuck);
@@ -53,7 +53,7 @@ describe('a node whose log is written more slowly than its snapshots', () => {
   });
 
   // As in the previous test, the stored term is below the snapshot's term after the crash.
-  it('restarts after a crash from a snapshot that it took itself', async () => {
+  it('that crashes can restart from a snapshot that it took itself', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntries: 1_000 } });
     const stuck = await stickFollower();
     await bringUpToDate(stuck);
@@ -63,7 +63,7 @@ describe('a node whose log is written more slowly than its snapshots', () => {
 });
 
 describe("a node's stored data", () => {
-  it('is a complete snapshot and a log that continues from it, whenever the power fails', async () => {
+  it('consists of a complete snapshot and a log that continues from it, no matter when the power fails', async () => {
     cluster = await ledgers(3, { node: { ...node, keepEntriesForSlow: 2 }, diskMs: 4, seed: 3 });
     for (let round = 0; round < 30; round++) {
       const leader = await cluster.elected();
@@ -86,7 +86,7 @@ describe("a node's stored data", () => {
 it.each([
   ['leaves committed entries on the disk until it applies them', 0],
   ['loads the whole log if that lacks the position given as committed', 1],
-])('a restarted node %s, and knows the members that were added in the log', async (_, beyond) => {
+])('a restarted node %s', async (_, beyond) => {
   const options: { committed?: LogPosition } = {};
   cluster = await ledgers(1, { node: options });
   await one(cluster, 'first');

@@ -13,7 +13,7 @@ function campaigns(): number {
 }
 
 describe('a slow disk', () => {
-  it('on the leader delays neither heartbeats nor commits by the followers', async () => {
+  it('on the leader delays neither heartbeats nor the commit of entries that the followers have stored', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -30,7 +30,7 @@ describe('a slow disk', () => {
     expect(leader.log.waiting).toBeGreaterThan(0);
   });
 
-  it('on the leader does not count towards a majority', async () => {
+  it("on the leader keeps the leader's unwritten copy of an entry from counting towards a majority", async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();

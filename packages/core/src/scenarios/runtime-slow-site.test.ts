@@ -38,7 +38,7 @@ describe('a cluster whose election timeout is too short', () => {
     { roundTripMs: 2, diskMs: 700 },
     { roundTripMs: 800, diskMs: 400 },
   ])(
-    'elects and replaces a leader with round trips of $roundTripMs ms and syncs of $diskMs ms, and warns about electionTimeoutMs',
+    'can still replace its leader, but logs a warning (round trip: $roundTripMs ms, sync: $diskMs ms)',
     async ({ roundTripMs, diskMs }) => {
       await startOn(roundTripMs, diskMs);
       await cluster.crash(await write());

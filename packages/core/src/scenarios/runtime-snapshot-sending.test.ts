@@ -54,7 +54,7 @@ function storeOf({ snapshots }: Server): CountingStore {
 }
 
 describe('a snapshot that is being sent to a follower', () => {
-  it('does not exceed the configured rate, and does not stop other work', async () => {
+  it('stays within the configured transfer rate, and does not block other work', async () => {
     const rate = 5_000;
     const [leader, late, bytes] = await behind({ snapshotBytesPerSecond: rate });
     const begin = cluster.clock.monotonicNow();

@@ -52,7 +52,7 @@ describe('a running node that takes snapshots', () => {
     expect(snapshotOf(only)).toBeGreaterThan(10);
   });
 
-  it('answers takeSnapshot() during another snapshot with a snapshot at least as recent as the call', async () => {
+  it('includes the latest state when takeSnapshot() is called while another snapshot is being written', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000 });
     await commit(3);
     gate.close();
@@ -68,7 +68,7 @@ describe('a running node that takes snapshots', () => {
     expect(snapshotOf(only)).toBe(7);
   });
 
-  it('takes no second snapshot of the same state, and no snapshot before it has applied anything', async () => {
+  it('takes no snapshot if it has applied nothing new', async () => {
     const only = await gated({ snapshotEveryEntries: 1_000 });
     await commit(3);
     await only.node?.takeSnapshot();

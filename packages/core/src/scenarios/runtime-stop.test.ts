@@ -10,7 +10,7 @@ afterEach(async () => {
 });
 
 describe('stopping a node', () => {
-  it('makes the entries that it accepted durable, so that nothing is lost even if all nodes stop at once', async () => {
+  it('makes the entries that it has accepted durable, even if all nodes stop at once', async () => {
     cluster = await ledgers(3, { diskMs: 10 });
     await one(cluster, 'first');
     const leader = await cluster.elected();
@@ -68,7 +68,7 @@ describe('stopping a node', () => {
     node.forgetLeader();
   });
 
-  it('stops it from sending messages, applying entries and running timers, and emits "stopped" as its last event', async () => {
+  it('ends all its activity, and emits "stopped" as its last event', async () => {
     cluster = await ledgers(3);
     await one(cluster, 'first');
     const leader = await cluster.elected();

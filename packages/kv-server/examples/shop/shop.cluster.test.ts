@@ -12,7 +12,7 @@ function start(kv: Client, name: string, onError: (error: unknown) => void = () 
   return startShop(kv, name, { url: `http://${name}`, ttlMs: 1000, reportEveryMs: 50, onError });
 }
 
-it('the shop follows a feature flag and reports an invalid flag, with permissions on shop/ only', async () => {
+it('the shop can follow its feature flags with permissions on shop/ only', async () => {
   await using cluster = await startTestCluster({ accessControl: true, client: PATIENT });
   const user = await cluster.createUser('shop', [{ prefix: 'shop/', access: 'readwrite' }]);
   const errors: unknown[] = [];
@@ -35,7 +35,7 @@ it('the shop counts every visit exactly once while the store loses its leader', 
   expect(await shop.visit()).toBe(21);
 });
 
-it('the shop moves its job away from an instance that is cut off, and later lists that instance again', async () => {
+it('the shop moves its job away from an instance that is cut off', async () => {
   await using cluster = await startTestCluster({ client: PATIENT });
   const other = await cluster.connect();
   const report = async (): Promise<string | undefined> => (await other.get('shop/report'))?.text;

@@ -34,7 +34,7 @@ function scene({ maxDelayMs = 5, usualMs = 1 } = {}) {
 }
 
 describe('bulk work', () => {
-  it('is throttled to an eighth of the time while a light client is delayed, and then returns to full speed', () => {
+  it('is throttled to an eighth of the time for as long as a light client is being delayed', () => {
     const { clock, way, ask } = scene();
     ask(100, 20);
     expect(way.share).toBe(1 / 8);
@@ -89,7 +89,7 @@ describe('bulk work', () => {
     expect(ended).toBe(2);
   });
 
-  it('runs in smaller steps while it is throttled, and fewer large requests are admitted then', () => {
+  it('runs in smaller steps while it is throttled', () => {
     const { clock, way, ask } = scene();
     const [budget, memory] = [new TickBudget(way, 800), new RequestMemory(clock, 8 * MIB, way)];
     ask(100, 20);
@@ -102,7 +102,7 @@ it.each([
   [2, 8, true],
   [8, 2, false],
 ])(
-  'a connection that is alternately busy for %i ms and idle for %i ms counts as light: %s',
+  'client credit decides whether a connection is light: busy for %i ms, then idle for %i ms, repeatedly (light: %s)',
   (busyMs, idleMs, isLight) => {
     const credit = new ClientCredit();
     for (let now = 0; now < 1_000; now += busyMs + idleMs) {
@@ -113,7 +113,7 @@ it.each([
   },
 );
 
-it('a light connection stays light after a slow answer, but not if it stays busy without a pause', () => {
+it('a connection still counts as light after one slow answer, but not after being busy continuously', () => {
   const credit = new ClientCredit();
   credit.setOccupied(false, 0);
   const isLight = Array.from({ length: 20 }, (_, request) => {

@@ -60,7 +60,7 @@ describe('connection slots', () => {
     expect(limiter.taken).toBe(2);
   });
 
-  it('are taken from connections that have sent no request, oldest first, and given to new connections', () => {
+  it('are reclaimed from connections that have sent no request, oldest first', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const polite = new FakeConnection('polite');
     limiter.take(polite);
@@ -76,7 +76,7 @@ describe('connection slots', () => {
     expect(evicted).toEqual(['first', 'second']);
   });
 
-  it('are taken first from connections that have had their final response', () => {
+  it('are reclaimed first from connections that have received their final response', () => {
     const limiter = new ConnectionLimiter(clock, 2);
     const leaving = new FakeConnection('leaving');
     limiter.take(new FakeConnection('silent'));
@@ -88,7 +88,7 @@ describe('connection slots', () => {
     expect(evicted).toEqual(['leaving']);
   });
 
-  it('are not taken from a paused connection, which may have an unread request', () => {
+  it('are not reclaimed from a paused connection, which may have an unread request', () => {
     const limiter = new ConnectionLimiter(clock, 2);
     const [paused, silent] = [new FakeConnection('held up'), new FakeConnection('silent')];
     limiter.take(paused);
@@ -101,7 +101,7 @@ describe('connection slots', () => {
     expect(limiter.take(new FakeConnection('fourth'))).toBe(false);
   });
 
-  it('are otherwise taken from connections that have long been idle, but never from one that awaits an answer', () => {
+  it('are reclaimed from long-idle connections, but never from a connection that awaits an answer', () => {
     const limiter = new ConnectionLimiter(clock, 3);
     const [waiting, idle, busy] = ['waiting', 'idle', 'busy'].map((name) => new FakeConnection(name)) as [
       FakeConnection,

@@ -70,7 +70,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('wait unread for memory if they are large, but are read at once if they are small', async () => {
+  it('are not read while memory is short, unless they are small', async () => {
     const apis = await openApis();
     const [large, small] = [await Client.connect(apis), await Client.connect(apis)];
     apis.service.memory.take(48 * MIB);
@@ -84,7 +84,7 @@ describe('requests over WebSocket', () => {
     expect(apis.service.memory.taken).toBe(0);
   });
 
-  it('are not charged for the bytes of pings, and the latest ping is answered', async () => {
+  it('are not charged for the memory that pings use', async () => {
     const apis = await openApis();
     const client = await Client.connect(apis);
     const pongs: string[] = [];

@@ -11,11 +11,11 @@ it.each([
   ['a cgroup that is smaller than the named memory', { resident: 60, cgroup: 128, free: 68 }, 0],
   ['a larger cgroup above', { free: 4_000 }, 0],
   ["V8's heap", { heapShare: 0.8 }, 0.75],
-])('the headroom derives the memory level from %s', (_, use, from) => {
+])('the headroom determines the memory pressure level in this case: %s', (_, use, from) => {
   expect(fakeMemory(new VirtualClock(), use).headroom.sample.level.from).toBe(from);
 });
 
-it('the headroom samples memory more often as less of it is left', () => {
+it('the headroom samples memory usage more often as free memory shrinks', () => {
   const noticedAfterMs = (resident: number): number => {
     const clock = new VirtualClock();
     const { headroom, use } = fakeMemory(clock, { resident });

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { InputThrottle, MAX_POSTPONED_MS } from './input-throttle.ts';
 
-it('the input throttle reads 256 KiB per tick, and pauses for longer after a request was refused', () => {
+it('the input throttle reads 256 KiB per tick, and adds a pause after a request was refused', () => {
   const [clock, socket, memory] = [new VirtualClock(), new PassThrough(), { refusals: 0 }];
   const postpones = new InputThrottle(clock).follow(socket, memory);
   const piecesAfter = (ms: number): number => {
@@ -48,7 +48,7 @@ function setUp() {
   return { tick, deferred };
 }
 
-it('the input throttle postpones input until a tick accepts no connection, and keeps the input in order', async () => {
+it('the input throttle postpones input while new connections keep arriving', async () => {
   const { tick, deferred } = setUp();
   expect(await tick({ accepts: false, input: 'a' })).toBe('a');
   expect(await tick({ input: 'b' })).toBe('a');

@@ -10,7 +10,7 @@ const quotaOf = (stateMemory: number, settings: Partial<Settings> = {}): number 
   (settingsWithin(stateMemory, { ...INITIAL_SETTINGS, ...settings }).quotaBytes ?? NaN) / MIB;
 
 describe('the memory budget of a node', () => {
-  it('gives valid settings for any amount of memory, and never a smaller quota for more memory', () => {
+  it('gives a valid quota that never shrinks as the amount of memory grows', () => {
     let before = 1;
     for (let bytes = MIB; bytes <= 2 ** 48; bytes = Math.ceil(bytes * 1.07)) {
       const { quotaBytes = 0 } = parseSettings(settingsWithin(stateMemoryOf(bytes, {}), INITIAL_SETTINGS));
@@ -48,7 +48,7 @@ describe('the memory budget of a node', () => {
   });
 
   it.each([0, 5, 400 * MIB])(
-    'keeps an explicit quota of %i, and counts no overhead against it',
+    'uses an explicit quota of %i bytes unchanged, without counting overhead against it',
     (quotaBytes) => {
       const settings = settingsWithin(stateOf(512), { ...INITIAL_SETTINGS, quotaBytes });
       expect([settings.quotaBytes, settings.quotaCountsOverhead]).toEqual([quotaBytes, undefined]);

@@ -29,7 +29,7 @@ it('the guard slows writes while the resident memory is near the limit', () => {
   expect([at(300), at(480), at(400)]).toEqual([false, true, false]);
 });
 
-it('the guard slows writes that run far ahead of a snapshot, until the snapshot is written', async () => {
+it('the guard slows writes if too much data is applied while a snapshot is being written', async () => {
   const { state, guard } = setUp();
   const after = (mebibytes: number): boolean => {
     state.appliedBytes += mebibytes * MIB;
@@ -53,7 +53,7 @@ it('once memory is exhausted, the guard aborts unfinished answers that keep over
   expect(ended).toEqual(['old']);
 });
 
-it('the guard admits long answers if the store alone fills the memory, but refuses them if much else is in use', () => {
+it('with memory full, the guard refuses long answers only if much of that memory is used outside the store', () => {
   const { state, guard } = setUp({ resident: 500, used: 430 });
   const outcomes = [400, 200].map((store) => {
     state.heldBytes = store * MIB;
@@ -71,7 +71,7 @@ it.each([
   [380, [true, true, false]],
   [480, [true, false, false]],
 ])(
-  'with %i MiB resident, the guard admits 8,000, 17,000 and 100,000 watches only if they fit',
+  'the guard admits another watch only if there is enough memory (resident: %i MiB)',
   (resident, expected) => {
     const { guard } = setUp({ resident });
     expect([8_000, 17_000, 100_000].map((count) => guard.admitsAnother('watch', count))).toEqual(expected);
@@ -86,7 +86,7 @@ it("the guard releases a task's reservation when the task fails", async () => {
   expect(await next).toBe('done');
 });
 
-it('the guard runs as many tasks at once as memory allows, and refuses all but a few waiting tasks once memory is exhausted', async () => {
+it('the guard limits the number of running and waiting tasks according to the available memory', async () => {
   const { clock, use, guard } = setUp({ resident: 200, used: 100 });
   let [running, most] = [0, 0];
   const work = async (): Promise<string> => {
@@ -104,7 +104,7 @@ it('the guard runs as many tasks at once as memory allows, and refuses all but a
   expect([await Promise.all([...early, late]), most]).toEqual([expected, 2]);
 });
 
-it('the guard aborts an open backup when memory runs out, and this is reported once', async () => {
+it('the guard aborts an open backup when memory runs out', async () => {
   const clock = new VirtualClock();
   const stateMachine = new KvStateMachine();
   const { headroom, use } = fakeMemory(clock);
@@ -128,7 +128,7 @@ it.each([
   ['connection', 4_096],
   ['feed', 1_024],
   ['watch', 8_192],
-] as const)('without free memory, the guard admits another %s only until there are %i', (kind, count) => {
+] as const)('without free memory, the guard limits the number of resources of the kind "%s" to %i', (kind, count) => {
   const { guard } = setUp({ resident: 500, used: 450 });
   expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
 });
@@ -138,6 +138,6 @@ it.each([
   [2_000, 384, true],
   [2_600, 384, false],
   [2_800, 280, false],
-])('with %i TLS connections in %i MiB, the guard admits another: %s', (count, resident, expected) => {
+])('the guard decides whether to admit another TLS connection (open: %i, resident: %i MiB, admitted: %s)', (count, resident, expected) => {
   expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
 });

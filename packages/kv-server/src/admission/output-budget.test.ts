@@ -43,7 +43,7 @@ async function setUp(count: number, sockets = 0, readQueues?: ReadSendQueues) {
   };
 }
 
-it('at its limit, the budget admits short answers at once, and serves long answers round robin once memory is freed', async () => {
+it('a full budget admits short answers at once, but makes long answers wait their turn for memory', async () => {
   const { clock, connections } = await setUp(3);
   const [{ account: full }, { account: one }, { account: other }] = connections;
   full.hold(60 * MIB);
@@ -66,7 +66,7 @@ it('at its limit, the budget admits short answers at once, and serves long answe
   ]);
 });
 
-it('the budget keeps part of its reserve for shorter answers, however many longer answers have drawn on it', async () => {
+it('the budget keeps part of its reserve for short answers, however many long answers ask for memory', async () => {
   const { clock, budget, connections } = await setUp(60);
   const [{ account: full }, { account: bystander }, ...others] = connections;
   full.hold(60 * MIB);
@@ -80,7 +80,7 @@ it('the budget keeps part of its reserve for shorter answers, however many longe
   expect(budget.reservedBytes).toBe(0);
 });
 
-it('on a multiplexed connection, the budget admits long answers one by one as they are sent, and other answers at once', async () => {
+it('the budget admits the long answers of a multiplexed connection one at a time', async () => {
   const { clock, connections } = await setUp(1);
   const [{ account }] = connections;
   let queued = 0;
@@ -179,7 +179,7 @@ describe.each([
   });
 });
 
-it('the budget runs one scan of the send queues at a time, and does not count a slow scan against a client', async () => {
+it('the budget does not blame a client for the time that a slow scan of the send queues takes', async () => {
   const readings: Parameters<ReadSendQueues>[0][] = [];
   const { clock, budget, connections } = await setUp(1, 0, (done) => readings.push(done));
   const [{ account, socket }] = connections;
@@ -193,7 +193,7 @@ it('the budget runs one scan of the send queues at a time, and does not count a 
   expect(socket.destroyed).toBe(false);
 });
 
-it('the budget applies no limit while little memory is really in use, as when all watches share the same bytes', async () => {
+it('the budget applies no limit while the actual memory usage is low', async () => {
   const { clock, used, connections } = await setUp(3);
   const [{ account: slow }, { account: other }] = connections;
   slow.hold(600 * MIB);
@@ -205,7 +205,7 @@ it('the budget applies no limit while little memory is really in use, as when al
   expect([admitsAt(60), admitsAt(200)]).toEqual([true, false]);
 });
 
-it('while slow readers keep it full, the budget serves a client that has just sent a request and read all its answers', async () => {
+it('a budget that slow readers have filled still serves an active client that has read all its answers', async () => {
   const { clock, connections } = await setUp(3);
   const [slow, silent, asking] = connections;
   slow.account.hold(60 * MIB);

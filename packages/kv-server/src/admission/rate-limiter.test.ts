@@ -31,7 +31,7 @@ describe('a rate limit', () => {
     expect(through({ bytesEach: 10_000 }, { greedy: 50 }, 1_000)).toEqual({ greedy: 10 });
   });
 
-  it('on all callers together admits all requests of modest callers, and splits the rest evenly among greedy callers', () => {
+  it('that all callers share serves modest callers in full, and splits the rest among greedy callers', () => {
     const rates = through({ requests: 1_000 }, { a: 50, b: 20, modest: 1 });
     expect(rates['modest']).toBe(100);
     expect((rates['a'] ?? 0) + (rates['b'] ?? 0)).toBeGreaterThan(850);
@@ -39,7 +39,7 @@ describe('a rate limit', () => {
     expect(rates['b']).toBeGreaterThan(300);
   });
 
-  it('allows a burst, then says when to retry, and admits the request at that time', () => {
+  it('allows a burst, and then tells the caller exactly when to retry', () => {
     const clock = new VirtualClock();
     const limiter = new RateLimiter(clock, { requestsEach: 10, burstMs: 500 });
     clock.advance(10_000);

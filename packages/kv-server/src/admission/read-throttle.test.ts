@@ -42,7 +42,7 @@ function setUp(count: number) {
   return { clock, throttle, sockets, begin, read };
 }
 
-it('the throttle lets only a few large requests begin per tick, and resumes the other connections in batches', () => {
+it('the throttle lets only a few large requests begin per tick', () => {
   const { clock, sockets, begin, read } = setUp(100);
   const answers = Array.from({ length: 8 }, (_, at) => begin(at, 1_000_000));
   expect(read()).toBe(8);

@@ -8,7 +8,7 @@ const MIB = 1_048_576;
 const never = (): void => expect.unreachable('nothing is to be revoked');
 
 describe('memory for requests', () => {
-  it('is refused once it is used up, and large requests cannot use the part kept for small requests', () => {
+  it('is partly reserved for small requests', () => {
     const memory = new RequestMemory(new VirtualClock(), 4 * MIB);
     expect([memory.take(3 * MIB), memory.take(MIB), memory.take(1000)]).toEqual([true, false, true]);
     memory.give(3 * MIB);
@@ -43,7 +43,7 @@ describe('memory for requests', () => {
     expect(memory.receive(MIB, never)).toBeNull();
   });
 
-  it('goes to waiting requests in order, even if no request releases any', () => {
+  it('is granted to waiting requests in order, whether it was released or revoked', () => {
     const clock = new VirtualClock();
     const memory = new RequestMemory(clock, 4 * MIB);
     const served: string[] = [];
@@ -63,7 +63,7 @@ describe('memory for requests', () => {
   });
 });
 
-it('a tick budget admits its amount in each tick, and admits the excess in order in later ticks', () => {
+it('a tick budget admits a fixed amount of work per tick, and defers the rest to later ticks in order', () => {
   const clock = new VirtualClock();
   const budget = new TickBudget(clock, 10);
   const passed: string[] = [];
@@ -87,7 +87,7 @@ it('the request memory keeps a part for small requests even if a large request g
   expect(memory.taken).toBeLessThanOrEqual(3 * MIB);
 });
 
-it('the request memory counts queued requests towards its total, but not towards the share that shrinks under throttling', () => {
+it('the request memory limits queued requests by its total size, not by its smaller throttled share', () => {
   const MIB = 1_048_576;
   const clock = new VirtualClock();
   const memory = new RequestMemory(clock, 64 * MIB, { defer: (run) => clock.defer(run), share: 0.01 });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { Semaphore } from './semaphore.ts';
 
-it('a semaphore runs queries in order as the client reads the answers, and cancels them when the client is gone', () => {
+it('a semaphore runs queries in order as the client reads the answers, until the client disconnects', () => {
   let unsent = 0;
   const backpressure = new Semaphore(() => unsent < 3);
   const done: string[] = [];

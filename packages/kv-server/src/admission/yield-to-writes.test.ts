@@ -25,7 +25,7 @@ it('background work does not pause in an idle cluster', () => {
   expect([false, false].map(setUp())).toEqual([0, 0]);
 });
 
-it('background work pauses seven times as long as it runs during writes, and stops pausing soon after they end', () => {
+it('background work pauses for seven times as long as it runs, but only while there are writes', () => {
   const rests = [true, true, ...Array<boolean>(8).fill(false)].map(setUp());
   expect(rests).toEqual([14, 14, 14, 14, 14, 14, 14, 14, 0, 0]);
 });

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { SkewedClock } from './skewed-clock.ts';
 import { VirtualClock } from '../virtual-clock.ts';
 
-it('a skewed clock runs at its own rate, and fires its timers by that rate', () => {
+it('a skewed clock advances and fires its timers at its own rate', () => {
   const real = new VirtualClock();
   real.advance(1_000);
   const fast = new SkewedClock(real, 2);

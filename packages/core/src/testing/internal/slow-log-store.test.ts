@@ -30,7 +30,7 @@ describe('SlowLogStore', () => {
     await each.run(new Harness());
   });
 
-  it('makes the writes that arrive during a sync durable with the next sync, and loses unsynced writes in a crash', async () => {
+  it('makes the writes that arrive during a sync durable only with the next sync', async () => {
     const clock = new VirtualClock();
     const store = new SlowLogStore(clock, 10);
     const durable: number[] = [];

@@ -47,7 +47,7 @@ describe('UnreliableHub', () => {
     expect(terms).toEqual(Array.from({ length: COUNT }, (_, number) => number));
   });
 
-  it('loses, duplicates and reorders messages at about the configured rates, and identically for the same seed', async () => {
+  it('loses, duplicates and reorders messages reproducibly, at about the configured rates', async () => {
     const runs = [];
     for (const seed of [1, 1, 2]) {
       const run = await listen(seed);

@@ -16,7 +16,7 @@ async function post(path: string, body: object): Promise<Record<string, unknown>
 }
 
 it.each(['lock/lock', 'election/campaign'])(
-  '%s is not won by a client whose lease ended while it waited in the queue',
+  "a call to %s does not succeed if the client's lease ends while it waits in the queue",
   async (path) => {
     const line = { key: btoa(`${path}/`), range_end: btoa(`${path}0`) };
     const enter = async (place: number) => {

@@ -72,7 +72,7 @@ it('the store keeps alarms in snapshots, but clears them when it is restored fro
   expect(copy.alarms.all).toEqual([]);
 });
 
-it('the server reports etcd 3.4 and writes no alarm to the log while an older member holds the feature level back', async () => {
+it("the server refuses to raise an alarm while the cluster's feature level is too old for alarms", async () => {
   const { store, ask, get } = setUp();
   vi.spyOn(store.machine, 'level', 'get').mockReturnValue(4);
   const { lastIndex } = store.machine;

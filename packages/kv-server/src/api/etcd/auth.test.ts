@@ -28,7 +28,7 @@ it('the server does not mistake a hashed password for an empty password', async 
     });
 });
 
-it('the server accepts a login with the password behind a bcrypt hash, and refuses a hash whose cost is too high', async () => {
+it('the server supports bcrypt password hashes, unless their cost is too high', async () => {
   const base64 = (hash: string): string => Buffer.from(hash).toString('base64');
   const hashed = (password: string): object => ({
     name: 'root',

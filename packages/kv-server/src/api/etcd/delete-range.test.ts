@@ -26,7 +26,7 @@ it('DeleteRange deletes each key only once, even if the previous values are too 
   expect(service.refusals.get('transaction_too_large')).toBe(1);
 });
 
-it('a transaction that changes a key twice and has too large an answer fails with changed_twice, as in all releases', async () => {
+it('a transaction that changes a key twice fails with changed_twice, even if its answer is also too large', async () => {
   const { store, done } = await setUp();
   const both = only(
     { do: 'put', key: Buffer.from('g'), value: RANGE.key, lease: 0, previous: false },

@@ -63,7 +63,7 @@ describe('the etcd3 client for Node', () => {
     expect(await valueOf('k')).toBe('mine!');
   });
 
-  it('watches, and resumes from its last revision', async () => {
+  it('watches a prefix, and resumes the watch from its last revision', async () => {
     const watcher: Watcher = await etcd.watch().prefix('w').create();
     const seen: string[] = [];
     watcher.on('put', ({ key, value }) => seen.push(`${key.toString()}=${value.toString()}`));
@@ -147,7 +147,7 @@ describe('the etcd3 client for Node', () => {
     await Promise.all([user, ...roles].map((each) => each.delete()));
   });
 
-  it('receives every key that a transaction read and deleted, even if that is more than the history retains', async () => {
+  it('receives every key that a transaction read and deleted, even if the data exceeds the size of the history', async () => {
     const value = (number: number): Buffer => Buffer.alloc(500_000, number);
     for (let number = 10; number < 60; number++) await etcd.put(`big/${number}`).value(value(number));
     const grpcOptions = { 'grpc.max_receive_message_length': -1 };
@@ -181,7 +181,7 @@ describe('the etcd3 client for Node', () => {
     );
   });
 
-  it('queries the cluster', async () => {
+  it("lists the cluster's members, status and alarms", async () => {
     const { members } = await etcd.cluster.memberList({ linearizable: true });
     expect(members).toMatchObject([{ name: 'n1', clientURLs: [server.clientUrl] }]);
     const status = await etcd.maintenance.status();

@@ -88,7 +88,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     expect(await ctl('lease', 'revoke', id)).toContain('requested lease not found');
   });
 
-  it('locks and elects', async () => {
+  it('acquires locks and takes part in elections', async () => {
     expect(await ctl('lock', 'm', 'echo', 'inside')).toBe('inside');
     const leader = new TestProcess('etcdctl', ['elect', 'e', 'me'], { env });
     await leader.until('the end of its campaign', ({ lines }) => lines[0]);
@@ -99,7 +99,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     await leader.stop('SIGINT');
   });
 
-  it('compacts', async () => {
+  it('compacts the history', async () => {
     expect(await ctl('compaction', '3')).toBe('compacted revision 3');
     expect(await ctl('get', 'a', '--rev', '2')).toBe(
       'Error: etcdserver: mvcc: required revision has been compacted',

@@ -34,7 +34,7 @@ it.each([
   [{ 'grpc-metadata-hasleader': 'true' }, true],
   [{}, false],
 ])(
-  'given the headers %j, the gateway tells the method whether the client requires a leader',
+  'the gateway tells the method whether the client requires a leader (headers: %j)',
   async (headers, needsLeader) => {
     const server = await startAlone();
     const wishes: boolean[] = [];

@@ -129,7 +129,7 @@ describe("etcd's JSON gateway", () => {
     expect([response.headers.connection, response.headers['keep-alive']]).toEqual(['keep-alive', undefined]);
   });
 
-  it('reads base64 without padding, numbers with an exponent, and several messages of a stream', async () => {
+  it('accepts unusual but valid input, such as base64 without padding', async () => {
     await post('kv/put', '{"key": "YQ", "value": "-_8"}');
     expect(await post('kv/range', '{"key": "YQ==", "limit": "1e1", "sort_order": "unknown"}')).toMatchObject({
       body: { kvs: [{ value: '+/8=' }] },
@@ -180,7 +180,7 @@ describe("etcd's JSON gateway", () => {
     expect(await statuses()).toEqual(paths.map(() => 200));
   });
 
-  it('returns a multi-page range in a transaction with the effects of only the operations before it', async () => {
+  it('returns a multi-page range as it was at that point in its transaction', async () => {
     const value = base64('x'.repeat(600_000));
     for (const key of ['q1', 'q2', 'q3', 'q5'])
       await post('kv/put', JSON.stringify({ key: base64(key), value }));

@@ -42,7 +42,7 @@ it.each(WRITES)(
 );
 
 it.each(WRITES)(
-  '%s waits until its connection has capacity, and pins no history meanwhile',
+  '%s waits until its connection has capacity, without keeping old revisions alive',
   async (_, name, draft) => {
     const { store, call, respond, done } = await setUp();
     let unsentBytes = Infinity;
@@ -64,7 +64,7 @@ it.each(WRITES)(
   },
 );
 
-it('while memory is short, the server refuses a write that returns a stored value, and does not carry it out', async () => {
+it('while memory is short, the server refuses a write that would return a stored value', async () => {
   const { clock, store, service, call, respond, done } = await setUp();
   vi.spyOn(service.memoryGuard, 'admitsCopies').mockImplementation((bytes) => bytes === 0);
   const refused = call('Put', { key, prev_kv: true }).catch((error: unknown) => error);

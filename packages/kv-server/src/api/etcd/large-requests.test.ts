@@ -77,7 +77,7 @@ it('the server accepts transactions with many operations or deep nesting', async
   expect(await post('kv/txn', deep)).toMatchObject({ succeeded: true });
 });
 
-it('the error for a limit that etcd does not have names the option that sets the limit', async () => {
+it('when a request exceeds a limit that etcd does not have, the error names the option that sets the limit', async () => {
   const naming = (option: string): object => ({
     code: 3,
     message: expect.stringContaining(option) as string,
@@ -108,7 +108,7 @@ it('a descending range returns a single key of the maximum length, even in a ver
   });
 });
 
-it('the server accepts more operations and fields if --max-transaction-keys is raised', async () => {
+it('the server accepts larger transactions if --max-transaction-keys is raised', async () => {
   const compare = times(100, () => ({
     key: 'AQ',
     range_end: 'Ag',

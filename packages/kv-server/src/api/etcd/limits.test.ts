@@ -125,7 +125,7 @@ describe('a transaction', () => {
     expect(compare).not.toHaveBeenCalled();
   });
 
-  it('that is ten times as large needs less than twenty times as many key comparisons', () => {
+  it('needs less than twenty times as many key comparisons when its size grows tenfold', () => {
     const [small, large] = [nested(1, 1_000), nested(10, 1_000)].map((request) => {
       const compare = vi.spyOn(Buffer, 'compare').mockClear();
       checkTxn(request);
@@ -167,7 +167,7 @@ it('the server does not carry out a call whose deadline has passed', async () =>
   expect(await post('kv/range', { key: base64('late') })).not.toHaveProperty('kvs');
 });
 
-it('if the changes of a watch cannot be encoded, only that watch fails, both over gRPC and over JSON', async () => {
+it('a watch whose changes cannot be encoded fails without affecting other watches', async () => {
   const key = Buffer.from('watched');
   const { stream, status } = call('Watch/Watch', watchRequest.encode({ create_request: { key } }));
   await new Promise((resolve) => stream.once('data', resolve));

@@ -38,7 +38,7 @@ it.each([
   ['Range', { ...all, limit: 11, sort_order: 2 }],
   ['Txn', { success: [{ request_range: all }, { request_range: { key: Buffer.from('missing') } }] }],
 ])(
-  'a long %s waits for its turn among the lists of its connection, but a single-page range does not wait',
+  'a multi-page %s call waits for its turn on its connection, but a single-page range does not',
   async (name, draft) => {
     const { queues, call, sendLists, done } = await setUp();
     const expected = await done(call(name, draft));
@@ -58,7 +58,7 @@ it.each([
   ['Range', all],
   ['Txn', { success: [{ request_range: all }] }],
 ])(
-  'a queued %s contacts the leader only before it waits, and still sees the writes made during the wait',
+  'a queued %s call sees the writes made while it waited, without contacting the leader again',
   async (name, draft) => {
     const { node, queues, call, sendLists, done, respond } = await setUp();
     const [first] = sendLists(MAX_LISTS);

@@ -27,7 +27,7 @@ it('the server runs a waiting range only if its deadline has not passed', async 
   ]);
 });
 
-it('the server runs the reads of work that must finish, such as a batched deletion, even after the connection has closed', async () => {
+it('the server runs a read for work that must finish, even after the connection has closed', async () => {
   const { store, done } = virtualEtcd();
   const backpressure = new Semaphore(() => true);
   backpressure.close();

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
-it('a node without free memory answers a range of long values, but refuses a range of many keys that has no limit', async () => {
+it('a node without free memory refuses an unlimited range of many keys, but not a range of a few long values', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 20 * 2 ** 20 };
   // The process alone already uses more memory than this.
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
@@ -30,7 +30,7 @@ it('a node without free memory answers a range of long values, but refuses a ran
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });
 
-it('a node without free memory refuses further long pages, but still returns short pages', async () => {
+it('a node without free memory refuses some concurrent listings of a large value, but still lists keys without values', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 12 * 2 ** 20 };
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
   onTestFinished(() => server.end());
@@ -45,7 +45,7 @@ it('a node without free memory refuses further long pages, but still returns sho
   expect([statuses.filter((it) => it === 503).length, await list('&keysOnly=true')]).toEqual([4, 200]);
 });
 
-it('a compaction at the revision of a deletion frees the memory of the deleted keys, without a further write', async () => {
+it('a compaction at the revision of a deletion is enough to free the memory of the deleted keys', async () => {
   const server = await startAlone({ memoryBytes: 8 * 2 ** 30 });
   onTestFinished(() => server.end());
   const post = async (path: string, body: object = {}) => {

@@ -47,7 +47,7 @@ describe('RangeStream', () => {
     return { store, done, put, heard, read };
   }
 
-  it('reads each page only when the client has received the previous page, and reads all pages at one revision', async () => {
+  it('reads all pages at one revision, and only as fast as the client receives them', async () => {
     const { put, heard, read } = await setUpStream();
     expect(await read(1)).toEqual([{ keys: 'ab' }]);
     await put('dd');

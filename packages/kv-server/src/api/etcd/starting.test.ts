@@ -43,7 +43,7 @@ it('a starting server answers UNAVAILABLE, not "too many requests", if its recov
   expect(await setUp().put()).toMatchObject({ code: 'unavailable', message: 'etcdserver: no leader' });
 });
 
-it('a starting server holds a call that requires a leader until the first election, however long the recovery took', async () => {
+it('a server that has just recovered its data holds a call that requires a leader until the first election', async () => {
   const { clock, node, service, put } = setUp();
   clock.advance(60_000);
   Object.assign(node, { role: 'follower', leader: null, error: notLeader(null) });
@@ -57,7 +57,7 @@ it('a starting server holds a call that requires a leader until the first electi
   expect(await put(true)).toMatchObject({ message: 'etcdserver: no leader' });
 });
 
-it('a deletion that has already removed part of its range fails with a timeout rather than "server stopped"', async () => {
+it('a deletion that a shutdown interrupts partway fails with a timeout rather than "server stopped"', async () => {
   const { store } = virtualEtcd();
   const done = (outcome: object) => ({ succeeded: true, revision: 1, outcomes: [outcome] }) as never;
   vi.spyOn(store, 'query').mockResolvedValue(done({ did: 'get', next: Buffer.from('b') }));

@@ -67,7 +67,7 @@ it('the etcd adapter does not change users or members if a leader is found only 
   });
 });
 
-it('the etcd adapter waits while the queue of wide transactions is full', async () => {
+it('the etcd adapter keeps retrying a call that is refused because too many writes are queued', async () => {
   const { store, settle } = setUp(
     ...Array.from({ length: 10 }, (): Reply => ({ ok: false, refusal: TOO_MANY_WRITES })),
   );

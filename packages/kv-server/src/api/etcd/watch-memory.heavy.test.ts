@@ -61,7 +61,7 @@ it.each([
   { revisions: 400, changes: 100, valueBytes: 4 },
   { revisions: 400, changes: 1, valueBytes: 40_000 },
 ])(
-  "a watch keeps little more memory than the cache's capacity after $revisions revisions of $changes x $valueBytes bytes",
+  "a watch uses little more memory than the cache's capacity (revisions: $revisions, changes in each: $changes, bytes per value: $valueBytes)",
   async ({ revisions, changes, valueBytes }) => {
     const { bytes, encoded } = await keptBy(1, revisions, changes, valueBytes);
     expect(encoded).toBe(revisions);
@@ -69,7 +69,7 @@ it.each([
   },
 );
 
-it('watches share a page of changes that is too large for the cache, and the page is released afterwards', async () => {
+it('watches share a page of changes that is too large for the cache, and release it afterwards', async () => {
   const { bytes, encoded } = await keptBy(2, 1, 5, MIB - 1_000);
   expect(encoded).toBe(1);
   expect(bytes).toBeLessThan(2 * MIB);

@@ -39,7 +39,7 @@ function outgoing<Message>() {
   return { send: vi.fn<Outgoing<Message>['send']>(), sendShared: vi.fn(), end: vi.fn(), fail: vi.fn() };
 }
 
-it('a watch from before the compacted revision is told that revision, and a watch from that revision is accepted', async () => {
+it('a watch that starts before the compacted revision is cancelled with that revision in the response', async () => {
   const { store, done, watch } = setUp();
   for (let count = 0; count < 4; count++) await done(store.transact(PUT, ANONYMOUS));
   // This is revision 4 in etcd's numbering.
@@ -97,7 +97,7 @@ it('a watch keeps no slab of the Node.js buffer pool alive', async () => {
   expect(store.service.watching).toBe(40);
 });
 
-it('a watch stream fails on a follower that applies nothing, even if its client does not require a leader', async () => {
+it('a watch stream fails on a stalled follower, even if its client does not require a leader', async () => {
   const { clock, node, watch, respond } = setUp();
   const { fail } = await watch(0);
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
@@ -111,7 +111,7 @@ it('a watch stream fails on a follower that applies nothing, even if its client 
   ]);
 });
 
-it('an open watch and lease renewals still work after the login has expired, but a new watch is refused', async () => {
+it('an expired login prevents new watches, but does not affect open watches or lease renewals', async () => {
   const { clock, service, store, done, respond, watch } = setUp();
   const password = `scrypt$32768$8$3$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
   const login = { id: 'id', user: 'root', hash: hashOfSecret('secret'), ttlMs: 1_000, note: '', password };
@@ -211,7 +211,7 @@ it('a stream sends one answer to a thousand progress requests that arrive togeth
 describe('watch progress', () => {
   const PROGRESS = watchRequest.complete({ progress_request: {} });
 
-  it('is not reported to a watch from a future revision', async () => {
+  it('is not reported to a watch that starts at a future revision', async () => {
     const { clock, store, respond } = setUp();
     const heard = outgoing<WatchResponse>();
     const stream = new WatchStream(store, heard, ANONYMOUS);

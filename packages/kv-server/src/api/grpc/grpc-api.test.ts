@@ -216,7 +216,7 @@ describe('gRPC calls', () => {
     expect([status, data.length > LARGE]).toEqual(['0', true]);
   });
 
-  it('with long answers begin a few at a time', async () => {
+  it('are started a few at a time if their answers are long', async () => {
     const first = call(client, '/test/Long', framed(text.encode({})));
     for (let count = 0; count < 60; count++)
       void call(client, '/test/Long', framed(text.encode({}))).catch(() => undefined);
@@ -237,7 +237,7 @@ describe('gRPC calls', () => {
     expect(text.decode(data.subarray(5)).text.length).toBe(LARGE);
   });
 
-  it('overtake an unread stream of the same connection, which continues later', async () => {
+  it('are not blocked by an unread stream on the same connection', async () => {
     const unread = client.request({
       ':method': 'POST',
       ':path': '/test/Pages',
@@ -270,7 +270,7 @@ describe('gRPC calls', () => {
     ['with half a message', '/test/Echo', framed(Buffer.alloc(9)).subarray(0, 8), '13'],
     ['with a malformed message', '/test/Echo', framed(Buffer.from([255])), '13'],
     ['with a message that is too long', '/test/Echo', Buffer.from([0, 0, 33, 0, 0, 1]), '8'],
-  ])('end with the expected status, for a call %s', async (_, path, body, expected) => {
+  ])('end with the expected status (case: a call %s)', async (_, path, body, expected) => {
     expect((await call(client, path, body)).status).toBe(expected);
   });
 
@@ -303,7 +303,7 @@ describe('gRPC calls', () => {
     expect(await once(asked.resume(), 'response')).toMatchObject({ 0: expected });
   });
 
-  it('get trailers short enough for every client, however long the path that the error quotes', async () => {
+  it('get trailers that are short enough for every client, even if the error quotes a very long path', async () => {
     const { status, message } = await call(client, `/test/${'%'.repeat(20_000)}`, framed(Buffer.alloc(0)));
     expect([status, message.length]).toEqual(['12', 515]);
   });
@@ -450,7 +450,7 @@ describe('a client that violates the protocol', () => {
         ),
       ),
     ],
-  ])('with %s gets an error and is disconnected', async (_, code, sent) => {
+  ])('gets an error and is disconnected (violation: %s)', async (_, code, sent) => {
     // Stop the clock. The limit is on frames per second, and a busy machine takes longer than a second to read them
     // all.
     const stopped = vi.spyOn(clock, 'monotonicNow').mockReturnValue(systemClock.monotonicNow());

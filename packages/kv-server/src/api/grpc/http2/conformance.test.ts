@@ -278,7 +278,7 @@ it.each([
   ['another text', Buffer.from('PRI * HTTP/2.0\r\n\r\nXX\r\n\r\n')],
   ['no SETTINGS', Buffer.concat([PREFACE, headersFrame(1)])],
   ['an acknowledgement', Buffer.concat([PREFACE, frame('settings', 0, 0, FLAG.ack)])],
-])('3.4 the server sends SETTINGS first, and refuses a preface with %s', (_, sent) => {
+])('the server refuses an invalid connection preface (3.4): %s', (_, sent) => {
   const { frames } = connect({ first: [sent] });
   expect([frames[0]?.type, errorsIn(frames)]).toEqual([FRAME.settings, ['connection protocol']]);
 });
@@ -359,7 +359,7 @@ describe('the server', () => {
     ]);
   });
 
-  it('serves no stream opened after its GOAWAY, and does not raise the last stream id in a second GOAWAY (6.8)', () => {
+  it('serves no stream that is opened after it has sent GOAWAY (6.8)', () => {
     const { frames, session, streams, say } = open();
     session.close();
     say(headersFrame(3), widen(0, 0));

@@ -50,7 +50,7 @@ const named = (headers: readonly Header[] | null): Record<string, string> =>
   Object.fromEntries((headers ?? []).map(({ name, value }) => [name, value]));
 
 describe('headers', () => {
-  it('are decoded as another implementation encoded them, using the dynamic table from earlier blocks', async () => {
+  it('are decoded correctly when another implementation has encoded them with a dynamic table', async () => {
     const text = fc.string({
       unit: fc
         .integer({ min: 0x21, max: 0xff })
@@ -101,7 +101,7 @@ describe('headers', () => {
     );
   });
 
-  it('decode to null if they exceed the size limit, and normally if they do not', () => {
+  it('decode to null only if they exceed the size limit', () => {
     const header = { name: 'x', value: 'y'.repeat(1_000) };
     const decoder = new HeaderDecoder(10_000);
     expect(decoder.decode(encodeHeaders(Array.from({ length: 9 }, () => header)))).toHaveLength(9);

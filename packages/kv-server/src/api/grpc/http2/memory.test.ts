@@ -5,7 +5,7 @@ import { connect, headersFrame } from '../../../testing/http2-session.ts';
 import { encodeFrame, FRAME, numbers } from './frames.ts';
 import { OutgoingBytes } from './outgoing-bytes.ts';
 
-it('a stalled stream needs little more memory than the bytes of its short messages, and later sends them in order', async () => {
+it('a stalled stream buffers many short messages with little memory overhead', async () => {
   const { streams, frames, say } = connect();
   const [stream] = streams;
   stream?.write(Buffer.alloc(65_535));
@@ -24,7 +24,7 @@ it('a stalled stream needs little more memory than the bytes of its short messag
   expect(sent.equals(expected)).toBe(true);
 });
 
-it('an idle connection keeps neither slabs nor received bytes alive', async () => {
+it('an idle connection keeps neither buffer slabs nor received bytes alive', async () => {
   const count = 300;
   const connections = Array.from({ length: count }, () => connect());
   const others = new OutgoingBytes();

@@ -49,7 +49,7 @@ it("the session notifies a stream's listener when it resets the stream", () => {
   expect(aborted()).toBe(1);
 });
 
-it('the session withholds window updates from a client that reads no responses, until the client resets those streams', () => {
+it('the session withholds window updates while a client has too much unread response data', () => {
   const { frames, streams, say } = connect();
   const widenings = (): number =>
     frames.filter(({ type, stream }) => type === FRAME.windowUpdate && stream === 0).length;
@@ -83,7 +83,7 @@ describe('data written in one tick', () => {
   });
 });
 
-it('after two seconds, the session resets only as many unread streams as needed to unblock the other streams', async () => {
+it('the session resets only as many stalled streams as it must to unblock the other streams', async () => {
   const { session, streams, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   for (let id = 3; id < 60; id += 2) say(headersFrame(id));
@@ -101,7 +101,7 @@ it('after two seconds, the session resets only as many unread streams as needed 
   expect(await resetAfter(100)).toEqual({ aborted: 14, holdsUp: false });
 });
 
-it("while the server holds too many answers, the session resets unread streams even below the connection's own limit", async () => {
+it('the session resets unread streams when the server holds too many answers, even if the connection is within its own limit', async () => {
   const { session, output, streams, frames, say, after, aborted } = connect({ answersPings: true });
   say(encodeFrame(FRAME.windowUpdate, 0, 0, numbers(2 ** 30)));
   streams[0]?.answer(Buffer.alloc(1), Buffer.alloc(1_048_576 + 65_535), Buffer.alloc(1));
