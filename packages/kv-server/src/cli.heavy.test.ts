@@ -143,7 +143,7 @@ describe('the command line', () => {
     expect(await put(url, 'a', '1')).toBe(200);
   });
 
-  it('exits with 65 on data that belongs to another cluster or program, or that is corrupt', async () => {
+  it('exits with 65 if the data is corrupt or belongs to another cluster or program', async () => {
     const first = node();
     await put(await clientUrl(first), 'a', '1');
     await first.stop();
@@ -179,7 +179,7 @@ describe('the command line', () => {
     expect(JSON.stringify(again.records.at(-1))).toMatch(/snapshot/);
   });
 
-  it('inspects a data directory, as text and as JSON, and exits with 65 if something is wrong', async () => {
+  it('reports on a data directory as text or as JSON', async () => {
     const data = join(directory, 'n1');
     const first = node();
     await put(await clientUrl(first), 'a', '1');
@@ -286,7 +286,7 @@ describe('the daemon', () => {
     expect(await program.stop()).toBe(0);
   });
 
-  it('sends whole and streamed bodies correctly with the lightweight Response class that only the daemon uses', async () => {
+  it('sends both whole and streamed bodies correctly with its lightweight Response class', async () => {
     const url = await clientUrl(node());
     for (const value of ['é', 'v'.repeat(200_000)]) {
       await put(url, 'key', value);

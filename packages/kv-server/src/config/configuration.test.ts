@@ -67,7 +67,7 @@ describe('readConfiguration', () => {
     });
   });
 
-  it("prefers flags over the environment, the file and the defaults, in that order, and reports each value's source", () => {
+  it('prefers flags, then the environment, then the file, then the defaults', () => {
     const given = {
       argv: ['--config', 'c.json', '--heartbeat-ms', '11'],
       env: {
@@ -182,7 +182,7 @@ describe('readConfiguration', () => {
     expect(mistakes({ argv: ['--history-ms=-1'] })).toEqual([expect.stringMatching(/^history-ms: /)]);
   });
 
-  it("opens the line protocol's port only on request, and on an unsafe address only with --insecure", () => {
+  it("opens the line protocol's port on an unsafe address only with --insecure", () => {
     expect(good().listenLines).toBeUndefined();
     const argv = ['--listen-lines=0.0.0.0:7600'];
     expect(mistakes({ argv })).toEqual([expect.stringMatching(/^listen-lines: .*read and change all data/)]);
@@ -389,7 +389,7 @@ describe('readConfiguration', () => {
     expect(result.ok && result.warnings[0]).toMatch(/SEAWORTHY_NODEID: .*did you mean SEAWORTHY_NODE_ID\?$/);
   });
 
-  it('only warns about a variable that is not an option, because orchestrators set variables of their own', () => {
+  it('warns about an unknown environment variable instead of failing, because orchestrators set their own variables', () => {
     const result = read({ env: { SEAWORTHY_SERVICE_HOST: '127.0.0.1' } });
     expect(result.ok && result.warnings).toEqual([
       'environment variable SEAWORTHY_SERVICE_HOST: unknown option; see --help',

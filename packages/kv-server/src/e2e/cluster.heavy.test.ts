@@ -129,7 +129,7 @@ describe('a cluster of one node', () => {
 });
 
 describe('the nodes of a cluster of three', () => {
-  it('replicate writes, redirect clients to the leader, and end with the same state', async () => {
+  it('replicate writes and redirect clients to the leader', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     const follower = [...cluster.servers.values()].find((server) => server !== leader) as KvServer;
@@ -203,7 +203,7 @@ async function spoil(node: string, text: string): Promise<void> {
 }
 
 describe('nodes whose logs are all damaged', () => {
-  it('repair each other and lose nothing, as long as each entry is intact on at least one of two running nodes', async () => {
+  it('repair each other as long as each entry is intact on some running node', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)
@@ -229,7 +229,7 @@ describe('nodes whose logs are all damaged', () => {
 });
 
 describe('a node whose log is damaged', () => {
-  it('repairs its log from its peers, votes again, and can keep the cluster going', async () => {
+  it('repairs its log from its peers and votes again', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     for (let count = 0; count < 20; count++)

@@ -41,7 +41,7 @@ afterAll(() => processCluster.close());
 const OUTDATED = /old copy of the directory was restored, or another process uses a copy/;
 
 describe('a copy of the data directory', () => {
-  it('is refused if it lacks writes that the node acknowledged later, but is accepted if it is up to date', async () => {
+  it('is refused if it lacks writes that the node has acknowledged', async () => {
     await node.copyTo(copy);
     await writer.write();
     await node.stop();
@@ -68,7 +68,7 @@ describe('a copy of the data directory', () => {
   // The remaining cases run only nightly.
   if (!isFullSweep()) return;
 
-  it('is refused if the node has run since the copy was made, even if nothing was written', async () => {
+  it('is refused if the node has run since the copy was made', async () => {
     await node.stop();
     await node.copyTo(copy);
     node.start(...list);
@@ -114,7 +114,7 @@ describe('a copy of the data directory', () => {
     await client.confirm(alone);
   });
 
-  it('becomes the member once it has run in place of the original, and the original is then refused', async () => {
+  it('replaces the original for good once a node has run on the copy', async () => {
     await node.stop();
     const [twin] = await processCluster.machines(node.name);
     await node.copyTo(twin.directory);

@@ -50,7 +50,7 @@ describe('a node whose disk was emptied', () => {
   // The remaining cases run only nightly.
   if (!isFullSweep()) return;
 
-  it('catches up under the same leader, so that the cluster then survives the loss of another node', async () => {
+  it('catches up, so that the cluster survives the loss of another node', async () => {
     const { followers } = await findLeader(...nodes);
     const [first, second] = followers as [Machine, Machine];
     await first.kill();
@@ -84,7 +84,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('exits when the other members return, if it formed its own cluster while they were down', async () => {
+  it('exits if it has formed its own cluster and the other members return', async () => {
     const [n1, n2, n3] = nodes;
     for (const node of nodes) await node.stop();
     await n2.empty();
@@ -102,7 +102,7 @@ describe('a node whose disk was emptied', () => {
     await writer.confirm(...nodes);
   });
 
-  it('suggests the command "recover" if two of three disks were emptied, and then joins the recovered cluster', async () => {
+  it('suggests the command "recover" if two of three disks were emptied', async () => {
     const [n1, n2, n3] = nodes;
     await writer.confirm(n3);
     for (const node of nodes) await node.kill();

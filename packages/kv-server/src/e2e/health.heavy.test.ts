@@ -17,7 +17,7 @@ beforeEach(async () => {
 
 afterEach(() => cluster.close());
 
-it("the server answers HAProxy's health checks, which have no Host header and use OPTIONS by default", async () => {
+it("the server answers HAProxy's health checks, which have no Host header", async () => {
   const statuses = async ({ clientAddress }: { clientAddress: { host: string; port: number } }) => {
     const answers = ['GET /readyz', 'OPTIONS /readyz', 'OPTIONS /'].map((line) => {
       const socket = connect(clientAddress);

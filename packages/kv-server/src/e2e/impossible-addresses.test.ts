@@ -13,7 +13,7 @@ async function statusOf(server: KvServer, method: string, path: string, body: ob
 }
 
 it.each(['127.0.0.1', '127.0.0.1:99999', '127.0.0.256:1'])(
-  'the server refuses to add a member at the invalid address %s, but still starts if its log already contains such a member',
+  'the server refuses to add a member at the invalid address %s',
   async (address) => {
     const dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-addresses-'));
     onTestFinished(() => rm(dataDirectory, { recursive: true }));

@@ -22,7 +22,7 @@ afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
 describe('nodes whose addresses changed', () => {
-  it('find each other both when one node has moved and the others keep the old --cluster list, and when all nodes have moved and get a new list', async () => {
+  it('find each other whether one node or all nodes have moved', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const old = cluster(...nodes);
@@ -50,7 +50,7 @@ describe('nodes whose addresses changed', () => {
     await writer.confirm(...nodes);
   });
 
-  it('find each other through a DNS name, even if the name is updated late and another cluster has taken their old addresses', async () => {
+  it('find each other through a DNS name, even if another cluster has taken their old addresses', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const byName = ['--cluster', DNS_NAME, '--expect', '3'];

@@ -28,7 +28,7 @@ beforeAll(async () => {
 afterAll(() => processCluster.close());
 
 describe('a member that is removed', () => {
-  it('exits, and reports its removal at the next start, even if it was the leader while clients wrote', async () => {
+  it('exits and reports its removal at the next start, even if it was the leader', async () => {
     const { leader, followers } = await findLeader(...nodes);
     const [first, second] = followers as [Machine, Machine];
     writer.startLoad();

@@ -37,7 +37,7 @@ it('a node that restarts while the others are down enforces the access rules tha
   expect((await send(alone, READ, undefined, token)).status).toBe(404);
 });
 
-it('a node that does not know the access rules yet refuses clients on every API, but passes its liveness check', async () => {
+it('a node refuses clients on every API until it knows the access rules', async () => {
   const empty = await cluster.start('n1', { waitToBeAdded: true });
   const etcd = [
     'kv/range',

@@ -109,7 +109,7 @@ function check<Request>(
   ask: (request: Request, isKnown: boolean) => Promise<Code>,
 ): void {
   it.each(cases)(
-    '%s is allowed only with credentials and all the rights that it needs',
+    'a request needs credentials and all the required rights: %s',
     async (_, request, needs) => {
       await fill();
       expect(await ask(request, false)).toBe('unauthenticated');

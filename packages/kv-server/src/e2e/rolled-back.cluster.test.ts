@@ -49,7 +49,7 @@ async function startThree(...flags: readonly string[]) {
 
 describe('a disk that was rolled back to a copy taken while its node was running', () => {
   it.each(isFullSweep() ? ['follower', 'leader'] : ['follower'])(
-    'is detected by a restarted follower, and its node is refused, if that node was a %s',
+    'is detected by a restarted follower (rolled-back node: %s)',
     async (role) => {
       const { nodes, list, writer, leader, witness, copy, ...three } = await startThree();
       const [victim, third] = role === 'leader' ? [leader, three.victim] : [three.victim, leader];
@@ -81,7 +81,7 @@ describe('a disk that was rolled back to a copy taken while its node was running
     ['entries', []],
     ['a snapshot', ['--snapshot-every-entries', '10', '--keep-entries', '0']],
   ])(
-    "makes the former leader exit if no peer detected the rollback, instead of letting %s overwrite that leader's log",
+    'makes the former leader exit rather than let %s overwrite its log',
     async (_, flags) => {
       const { list, writer, leader, victim, witness, copy } = await startThree(...flags);
       await witness.stop();

@@ -49,7 +49,7 @@ describe('mistakes in starting nodes', () => {
     await writer.confirm(...nodes);
   });
 
-  it('nodes that were first started without --cluster form separate clusters, which neither --cluster nor --join merges', async () => {
+  it('neither --cluster nor --join merges nodes that have already formed separate clusters', async () => {
     const nodes = await processCluster.machines('n1', 'n2');
     const [n1, n2] = nodes;
     const writers = nodes.map((node) => new Writer(node)) as [Writer, Writer];
@@ -71,7 +71,7 @@ describe('mistakes in starting nodes', () => {
     await writers[1].confirm(n2);
   });
 
-  it('a node that is started on its data under a new name, as in a new container, exits and suggests --node-id', async () => {
+  it('a node that is restarted under a new name exits and suggests --node-id', async () => {
     const [old, renamed] = await processCluster.machines('3f2a9c', '9be04d');
     await old.start().ready();
     await old.stop();
@@ -89,7 +89,7 @@ describe('mistakes in starting nodes', () => {
     );
   });
 
-  it('nodes that are started in any order, with long delays in between, form one cluster once all of them are running', async () => {
+  it('nodes that are started at different times form one cluster once all of them are running', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);

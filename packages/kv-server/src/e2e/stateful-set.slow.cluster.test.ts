@@ -48,7 +48,7 @@ async function retiredIn(pod: Machine): Promise<readonly string[]> {
 }
 
 describe.concurrent('the pods of a StatefulSet', () => {
-  it('adjust the membership to the number of replicas while clients write, even if scaling down removes the leader or a dead pod', async (context) => {
+  it('adjust the membership to the number of replicas while clients write', async (context) => {
     const set = await openSet(context);
     const [first, , , fourth, fifth] = set.pods;
     await set.scale(3);
@@ -72,7 +72,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(first);
   });
 
-  it('delay stopping while another pod hangs and the majority would be lost, and remain members when scaled to zero', async (context) => {
+  it('delay their shutdown while it would cost the cluster its majority', async (context) => {
     const set = await openSet(context);
     const [hanging, healthy, updated] = set.pods;
     await set.scale(3);
@@ -100,7 +100,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(updated);
   });
 
-  it('form no second cluster when three of five volumes are lost, and are recovered from a survivor', async (context) => {
+  it('form no second cluster when three of five volumes are lost', async (context) => {
     const set = await openSet(context);
     const [lost, survivors] = [set.pods.slice(0, 3), set.pods.slice(3)];
     await set.scale(5);
@@ -129,7 +129,7 @@ describe.concurrent('the pods of a StatefulSet', () => {
     await writer.confirm(...set.pods);
   });
 
-  it('form no second cluster if a recovery was requested on a pod of a working cluster, and that pod then crashes', async (context) => {
+  it('form no second cluster after a recovery was requested by mistake on a working cluster', async (context) => {
     const set = await openSet(context);
     const [first, , mistaken] = set.pods;
     await set.scale(3);

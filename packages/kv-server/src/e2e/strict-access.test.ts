@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { startTestCluster } from '../test-cluster/index.ts';
 
-it('the strict access rules protect the history, other users\' leases and the status, and the command "doctor" recommends these rules', async () => {
+it("the strict access rules protect the history, the status and other users' leases", async () => {
   await using cluster = await startTestCluster({ accessControl: true });
   const root = cluster.client;
   const { token } = await cluster.createUser('shop', [{ prefix: 'shop/', access: 'readwrite' }]);

@@ -108,7 +108,7 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   ['small-member', ({ smallMembers }) => smallMembers.push('n4 has too little memory'), /n4 .*remove it/],
   ['lost-writes', ({ conflicts }) => conflicts.set('n2', 31), /from index 31 .*n2 has them/],
 ])(
-  'the condition %s is reported once with its remedy when it begins, and once when it ends',
+  'the condition %s is reported once when it begins and once when it ends',
   async (name, begin, remedy) => {
     const all = setUp();
     const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;

@@ -37,14 +37,14 @@ it('a node counts as serving from its first successful read on, even while reads
   expect(servingWith(4, 60)).toEqual(new Set([true]));
 });
 
-it('a node does not count as serving while reads take longer than clients wait, even at the moment when a read succeeds', () => {
+it('a node does not count as serving while reads take longer than clients wait', () => {
   clock.runDeferred();
   servingWith(Infinity, 6);
   expect(servingWith(8, 64)).toEqual(new Set([false]));
   expect(servingWith(1, 3)).toEqual(new Set([true]));
 });
 
-it('a node does not count as serving while reads are refused, and serves again as soon as a leader answers', () => {
+it('a node does not count as serving while reads are refused', () => {
   clock.runDeferred();
   node.error = notLeader('n2');
   expect([...servingWith(1, 6)]).toEqual([true, false]);
@@ -55,7 +55,7 @@ it('a node does not count as serving while reads are refused, and serves again a
 });
 
 it.each([1, 2, 3])(
-  'a node still counts as serving during the first five seconds of a pause in reads that begins after %i s',
+  'a node still counts as serving for five seconds after reads stall (stall after %i s)',
   (seconds) => {
     clock.runDeferred();
     servingWith(1, seconds);

@@ -38,7 +38,7 @@ describe('readiness', () => {
     expect([failing(), monitor.isServing]).toEqual([['disk'], false]);
   });
 
-  it('fails at startup while the feature level is about to rise, but only for a limited time', () => {
+  it('fails for a limited time at startup while the feature level is about to rise', () => {
     monitor.isLevelDue = () => true;
     expect(failing()).toEqual(['feature-level']);
     monitor.reads = { isServing: true, sinceFirstMs: 5000 };

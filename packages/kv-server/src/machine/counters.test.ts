@@ -40,7 +40,7 @@ describe('an overlong number', () => {
     ['a limit', [{ ...get, limit: MARK, revision: 0 }]],
     ['a compaction', [{ do: 'compact', revision: MARK }]],
     ['a renewal', [{ do: 'renew', lease: MARK }]],
-  ] as const)('is refused as %s, and does no harm if it is already in a log', async (_, actions) => {
+  ] as const)('is refused in a request, and is harmless in an existing log: %s', async (_, actions) => {
     const body = overlong(bodyOf(put('a'), ...actions));
     expect(() => decodeTransaction(body)).toThrow(WireError);
     const replica = new Replica(4);
@@ -88,7 +88,7 @@ describe('the version of a key', () => {
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: 2 ** 32 + 1 } } });
   });
 
-  it('makes writes to the key fail once it reaches its maximum, but the key can still be deleted', () => {
+  it('makes puts fail once it has reached its maximum', () => {
     const replica = replicaAt(MAX_VERSION);
     const answer = encodeAnswer(replica.machine.get(KEY));
     expect(decodeReply(answer)).toMatchObject({ answer: { current: { version: MAX_VERSION } } });
@@ -108,7 +108,7 @@ describe('the version of a key', () => {
   });
 });
 
-it('the store can read records whose locations need more than 32 bits because there are so many pages', () => {
+it('the store can read records whose locations need more than 32 bits', () => {
   // Each large record gets a page of its own. The filler pages only serve to use up page numbers, so they all share one
   // buffer.
   const value = new Uint8Array(65_600);

@@ -25,7 +25,7 @@ function setUp() {
 }
 
 it.each(['expires', 'is revoked'])(
-  'when a lease %s, its keys are listed once and are not removed from the lease one by one',
+  'when a lease %s, its keys are released in one pass rather than one by one',
   (how) => {
     const { store, leases, keys, revoke } = setUp();
     const [listed, deleted] = [vi.spyOn(keys, Symbol.iterator), vi.spyOn(keys, 'delete')];

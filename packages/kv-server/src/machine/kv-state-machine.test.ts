@@ -188,7 +188,7 @@ describe('the session table', () => {
     ['a comparison with nothing', cas('absent', 'x', 'y')],
     ['a comparison that failed', cas('present', 'x', 'y')],
     ['a refusal', put('a', 'x'.repeat(99))],
-  ])('remembers %s, including across a snapshot', async (_what, request) => {
+  ])('remembers the answer to a command across a snapshot: %s', async (_what, request) => {
     const replica = new Replica();
     replica.machine.apply([replica.entry(encodeSettings({ ...INITIAL_SETTINGS, valueBytes: 50 }))]);
     replica.run(put('present', 'value'));

@@ -31,7 +31,7 @@ function setUp(memoryBytes = 1_048_576) {
   return { memory, reader, heard, respond, finish };
 }
 
-it('the reader reserves no memory for a message that follows the message that ended the call', () => {
+it('the reader reserves no memory for further messages once the call has ended', () => {
   const memory = new RequestMemory(new VirtualClock(), 1_048_576);
   const close = (): void => reader.close();
   const reader: MessageReader = new MessageReader(memory, 'identity', close, close);
@@ -39,7 +39,7 @@ it('the reader reserves no memory for a message that follows the message that en
   expect(memory.taken).toBe(0);
 });
 
-it('the reader yields the same messages in order however the bytes are split, and releases all memory', async () => {
+it('the reader yields the same messages however the bytes are split', async () => {
   const messages = fc.array(fc.tuple(fc.nat(3_000), fc.boolean()), { maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
@@ -67,14 +67,14 @@ it('the reader decompresses only one large message per tick', async () => {
   expect(heard.map(({ length }) => length)).toEqual([1, 2, 3].map(() => MAX_MESSAGE_BYTES));
 });
 
-it("the reader decompresses a message of several gzip members, although the trailer states only the last member's size", async () => {
+it('the reader decompresses a message that consists of several concatenated gzip streams', async () => {
   const { reader, heard, finish } = setUp();
   reader.add(framed(Buffer.concat([gzipSync('first, '), gzipSync('2')]), 1));
   await finish();
   expect(heard.map(String)).toEqual(['first, 2']);
 });
 
-it('the reader charges memory for messages that await decompression, and fails when that memory is used up', async () => {
+it('the reader fails when the messages that await decompression use up its memory', async () => {
   const { memory, reader, heard, finish } = setUp(65_536);
   const message = framed(gzipSync(''), 1);
   for (let count = 0; count < 100; count++) reader.add(message);

@@ -66,7 +66,7 @@ describe('protobuf messages', () => {
     expect(messages.leaseGrantRequest.encode({ TTL: -1 }).toString('hex')).toBe('08ffffffffffffffffff01');
   });
 
-  it('made of arbitrary bytes never cause any error other than GrpcError', () => {
+  it('cause no error other than GrpcError when arbitrary bytes are decoded', () => {
     const transaction = messages.txnRequest;
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (encoded) => {

@@ -117,7 +117,7 @@ function statusOf(stream: ClientHttp2Stream): Promise<unknown> {
   );
 }
 
-it("the server limits a connection's concurrent writes by the size of their expected answers, without delaying other calls", async () => {
+it("the server limits a connection's concurrent writes by the expected size of their answers", async () => {
   const statuses = Array.from({ length: 10 }, () => statusOf(begin('/test/Write')));
   expect(await statusOf(begin('/test/Echo'))).toBe('0');
   expect(writes).toHaveLength(4);
@@ -154,7 +154,7 @@ it('the server sends no long answer while it holds too many unsent bytes', async
   await until('nothing to be unsent', () => apis.service.memoryGuard.output.bytes === 0);
 });
 
-it('the queries of a connection continue while a long answer waits for memory, and after that answer is cancelled', async () => {
+it('a long answer that waits for memory does not block the queries on its connection', async () => {
   exhaustBudget();
   const long = begin('/test/Echo', 1_200_000);
   await until('the request to arrive', () => echoes === 1);

@@ -19,6 +19,6 @@ it.each([
   [`${RAW};q=0, */*`, false],
   [`${RAW};q=0.4, application/*;q=0.3`, true],
   [`${JSON_TYPE};q=0.1, */*;q=0.5`, true],
-])('the header Accept: %s prefers raw bytes to JSON: %s', (accept, expected) => {
+])('decides whether an Accept header prefers raw bytes to JSON: "%s" (%s)', (accept, expected) => {
   expect(prefers(accept, RAW, JSON_TYPE)).toBe(expected);
 });

@@ -58,7 +58,7 @@ it.each([
   expect(isRefused({ host: name, ...CHROME })).toBe(false);
 });
 
-it("the server refuses a browser's cross-origin form, even on a path where other programs may send any origin", () => {
+it('the server refuses a cross-origin form from a browser, but accepts the same request from another program', () => {
   const form = { host: 'localhost', origin, 'content-type': 'text/plain' };
   expect([isRefused({ ...form, ...CHROME }, CONTAINER, 'POST'), isRefused(form, CONTAINER, 'POST')]).toEqual([
     true,

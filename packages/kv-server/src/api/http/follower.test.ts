@@ -45,7 +45,7 @@ describe('a follower that receives HTTP requests', () => {
     ['its advertised address, with a wish', 200, { host: 'n1:7400', 'seaworthy-pass-on': 'true' }],
     ['another host, with a wish', 307, { host: 'localhost:7400', 'seaworthy-pass-on': 'false' }],
     ['a wish that it does not understand', 400, { 'seaworthy-pass-on': 'maybe' }],
-  ])('answers a write, given %s, with status %i', async (_, status, headers) => {
+  ])('decides from the headers whether to redirect or forward a write: %s (status %i)', async (_, status, headers) => {
     const { append, machine } = setUp();
     const response = await append(headers);
     expect([response.status, machine.revision]).toEqual([status, status === 200 ? 1 : 0]);
@@ -60,7 +60,7 @@ describe('a follower that receives HTTP requests', () => {
     expect([response.status, response.headers.get('location')]).toEqual([status, null]);
   });
 
-  it('opens sessions through the leader too, and applies a write in such a session once', async () => {
+  it('opens a session through the leader, and applies a repeated write in that session only once', async () => {
     const { append, router, machine } = setUp();
     const host = 'localhost:7400';
     const opened = await router.app.request('/v1/sessions', { method: 'POST', headers: { host } });

@@ -37,7 +37,7 @@ describe('ranges over HTTP', () => {
     });
   });
 
-  it.each(['', '&reverse=true'])('continue with the next page at the same revision%s', async (order) => {
+  it.each(['', '&reverse=true'])('are paginated at a single revision (query: limit=2%s)', async (order) => {
     const { call, get } = await withKeys('a', 'b%FF%26', 'b%25+%3D', 'c', 'd');
     const seen: string[] = [];
     let next: unknown = `/v1/kv?limit=2&keysOnly=true${order}`;
@@ -174,7 +174,7 @@ describe('a transaction over HTTP', () => {
     expect(await get('/v1/kv/n')).toMatchObject({ value: '7' });
   });
 
-  it('accepts and returns bytes in base64, and long values', async () => {
+  it('supports long values and base64-encoded bytes', async () => {
     const { post } = await withKeys();
     const value = Buffer.alloc(60_000, 250).toString('base64');
     const put = {

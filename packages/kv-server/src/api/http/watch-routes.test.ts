@@ -51,7 +51,7 @@ function eventsIn({ text }: Peer): { id: number; data: unknown }[] {
   return [...found].map(([, id, data]) => ({ id: Number(id), data: JSON.parse(data ?? '') as unknown }));
 }
 
-it('a watch sends the changes of each revision together, and resumes right after the last revision received', async () => {
+it('a watch groups changes by revision, and resumes right after the last revision received', async () => {
   const apis = await open();
   const all = watch(apis, 'prefix=a&previous=true');
   await all.received('id: 0\n\n');
@@ -117,7 +117,7 @@ it('a watch that cannot start or continue reports the oldest available revision'
   expect(await watch(apis, 'key=a&prefix=a').answer()).toMatch(/^HTTP\/1\.1 400 .*either/s);
 });
 
-it('the server limits the open watches, and frees a slot as soon as a connection ends', async () => {
+it('the server limits the number of open watches, and frees a slot as soon as a connection ends', async () => {
   const apis = await open({ watchers: watchSlots(1) });
   const first = await watch(apis, '').received('id: ');
   expect(await watch(apis, '').answer()).toMatch(/^HTTP\/1\.1 503 .*"busy"/s);

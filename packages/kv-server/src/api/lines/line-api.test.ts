@@ -207,7 +207,7 @@ describe('a request line', () => {
     expect(node.proposals - before).toBe(200);
   });
 
-  it('that reads waits for the earlier writes, even when a follower has only forwarded them', async () => {
+  it('that reads waits for earlier writes that are still being forwarded', async () => {
     const { client, node } = await open();
     const propose = node.propose.bind(node);
     node.propose = (command, respond) => {
@@ -246,7 +246,7 @@ describe('a request line', () => {
     ['a long key', `{"op":"get","key":"${'k'.repeat(33)}"}`, { code: 'key_too_long' }],
     ['a reversed range', '{"op":"list","from":"b","to":"a"}', { code: 'invalid_request' }],
     ['an unknown watch', '{"op":"unwatch","watch":5}', { succeeded: false }],
-  ])('with %s gets an answer, and the next line is still served', async (_, line, expected) => {
+  ])('gets an answer and does not block the next line: %s', async (_, line, expected) => {
     const { client } = await open();
     const peer = client().send(line, '', ' \r', '{"op":"count"}\r');
     await until('2 answers', () => peer.answers.length === 2);
@@ -307,7 +307,7 @@ describe('a connection', () => {
     await until('all connections to be released', () => limiter.taken === 0);
   });
 
-  it('to a follower has its writes forwarded, and ends when the server stops', async () => {
+  it('to a follower has its writes forwarded to the leader', async () => {
     const { client, api, node, service } = await open();
     node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
     const peer = client();
@@ -359,7 +359,7 @@ describe('a watch', () => {
     ]);
   });
 
-  it('continues if the client closes only its sending side, and is refused if there are too many watches', async () => {
+  it('continues if the client closes only its sending side', async () => {
     const { client } = await open();
     const all = client();
     expect(await all.ask(...Array.from({ length: 5 }, () => ({ op: 'watch' })))).toMatchObject([

@@ -127,7 +127,7 @@ describe('a request whose body is not worth reading', () => {
       (apis) => (apis.service.memory.take(60 * MIB), put(apis)),
     ],
   ])(
-    'is answered early, and the client may still send the body (a request %s)',
+    'is answered before the body arrives: a request %s',
     async (_, expected, send) => {
       const apis = await openApis({ limits: { ...DEFAULT_LIMITS, keyBytes: 4096 } });
       const peer = send(apis);
@@ -231,7 +231,7 @@ describe('a client over its rate limit', () => {
   });
 });
 
-it('a closed listener still knows its address, which requests that are still draining may need', async () => {
+it('a closed listener still knows its address', async () => {
   const { listener } = await openApis();
   const { address } = listener;
   await listener.close();

@@ -5,7 +5,7 @@ import { closeApis, openApis, Peer } from '../../testing/apis.ts';
 
 afterEach(closeApis);
 
-it('a draining listener answers the next request of a recently used connection, and then closes the connection', async () => {
+it('a draining listener answers one more request on a recently used connection before closing it', async () => {
   const apis = await openApis();
   const peer = new Peer(apis);
   await peer.begin('GET', '/livez').answer();

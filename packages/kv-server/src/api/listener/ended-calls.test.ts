@@ -55,7 +55,7 @@ it.each<[string, Send]>([
   ["etcd's gateway", () => overHttp('POST /v3/kv/range', '{"key":"YQ==","range_end":"Yg=="}')],
   ['HTTP', () => overHttp('GET /v1/kv?prefix=a')],
   ['the line protocol', () => overTcp(linesPort, '{"op":"list","prefix":"a"}\n')],
-])('the server does not run a queued range whose client has given up, over %s', async (_, send) => {
+])('the server does not run a queued range request whose client has given up (%s)', async (_, send) => {
   const queued = vi.spyOn(ScanScheduler.prototype, 'take').mockImplementation(() => undefined);
   const execute = vi.spyOn(server.service, 'execute');
   const query = vi.spyOn(KvStateMachine.prototype, 'query');

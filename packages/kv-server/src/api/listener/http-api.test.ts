@@ -6,7 +6,7 @@ import { notLeader } from '../../testing/fake-node.ts';
 import { RAW, setUp } from '../../testing/http-api.ts';
 
 describe('the HTTP API for keys', () => {
-  it('creates a key only if it is missing when asked to, and never ignores a condition', async () => {
+  it('honours the condition that a key must not exist yet', async () => {
     const { call } = setUp();
     const onlyNew = { 'if-none-match': '*' };
     expect(await call('PUT', '/v1/kv/lock', { value: 'mine' }, onlyNew)).toMatchObject({ status: 200 });
@@ -34,7 +34,7 @@ describe('the HTTP API for keys', () => {
     expect((await call('GET', '/v1/kv/b')).body).toMatchObject({ value: 'raw' });
   });
 
-  it('stores no compressed or partial body', async () => {
+  it('refuses a compressed or partial body', async () => {
     const { call } = setUp();
     const raw = { 'content-type': RAW };
     expect(await call('PUT', '/v1/kv/a', 'x', { ...raw, 'content-encoding': 'gzip' })).toMatchObject({
@@ -45,7 +45,7 @@ describe('the HTTP API for keys', () => {
     expect((await call('PUT', '/v1/kv/a', 'x', { ...raw, 'content-range': 'bytes 0-0/9' })).status).toBe(400);
   });
 
-  it('puts, gets, appends, compares and sets, and deletes', async () => {
+  it('supports put, get, append, compare-and-set and delete', async () => {
     const { call } = setUp();
     expect(await call('PUT', '/v1/kv/a', { value: 'x' })).toMatchObject({
       status: 200,
@@ -146,7 +146,7 @@ describe('the HTTP API for keys', () => {
     expect((await call('GET', '/v1/kv/a%2Fb')).body['value']).toBe('slash');
   });
 
-  it('applies a write in a session once', async () => {
+  it('applies a repeated write only once within a session', async () => {
     const { call } = setUp();
     const opened = await call('POST', '/v1/sessions');
     expect(opened.status).toBe(201);

@@ -34,7 +34,7 @@ describe('the first bytes of a connection', () => {
     expect(read.toString()).toBe(text);
   });
 
-  it('are handed to the HTTP server, which then reads no more of a body than the handler asks for', async () => {
+  it('are handed to the HTTP server, which reads the body only on demand', async () => {
     const { client, server } = await pair();
     const http = createHttpServer();
     const body = Buffer.alloc(8 * 1_048_576, 'x');
@@ -49,7 +49,7 @@ describe('the first bytes of a connection', () => {
     expect(Buffer.concat((await request.toArray()) as Buffer[]).equals(body)).toBe(true);
   });
 
-  it('may never arrive, in which case the connection counts as HTTP/1.1 unless the client has closed it', async () => {
+  it('are not required: a silent connection that stays open is treated as HTTP/1.1', async () => {
     const clock = new VirtualClock();
     const told: boolean[] = [];
     const [silent, gone] = [await pair(), await pair()];

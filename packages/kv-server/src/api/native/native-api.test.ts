@@ -233,7 +233,7 @@ describe('the native API', () => {
     expect([...peer.replies.keys()].indexOf(41)).toBeLessThan(20);
   });
 
-  it('stops reading from a client that does not read its replies, and resumes when the client reads them', async () => {
+  it('stops reading from a client until that client reads its replies', async () => {
     const { listener, machine } = await serve({ ...LIMITS, valueBytes: 1_000_000, frameBytes: 4_000_000 });
     const peer = await new Peer(listener).welcomed();
     peer.send([0, { op: 'put', key: text('a'), value: new Uint8Array(1_000_000) }]);
@@ -279,7 +279,7 @@ describe('the native API of a follower', () => {
   };
   const SENT_AWAY = { ok: false, refusal: { code: 'not_leader', leader: 'n2' } };
 
-  it('forwards writes for a client that asks for forwarding, until the leader changes', async () => {
+  it("forwards writes at the client's request until the leader changes", async () => {
     const { listener, follow } = await following(advertised);
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer)).toMatchObject({
@@ -301,7 +301,7 @@ describe('the native API of a follower', () => {
     expect(await write(await new Peer(listener).welcomed(), 1)).toMatchObject({ ok: true });
   });
 
-  it('redirects clients that use the advertised address to the leader, however often they reconnect', async () => {
+  it('always redirects a client that connects through the advertised address', async () => {
     let url = '';
     const { listener } = await following(() => url);
     url = `http://localhost:${listener.address.port}`;
@@ -324,7 +324,7 @@ describe('hostile input', () => {
       1002,
       /beyond/,
     ],
-  ])('a frame that contains %s ends the connection with a reason', async (_name, frame, code, reason) => {
+  ])('a malformed frame ends the connection with a reason: %s', async (_name, frame, code, reason) => {
     const { listener, violations } = await serve();
     const peer = await new Peer(listener).welcomed();
     peer.socket.send(frame);

@@ -110,7 +110,7 @@ it('the server disconnects a client that has left more than 64 MiB unread', () =
   expect(putWith(64 * MIB + 1)).toThrow('the connection was closed');
 });
 
-it('the server computes no replies while the client does not read, and continues when the client reads again', () => {
+it('the server stops computing replies until the client reads again', () => {
   const { clock, socket } = connect();
   socket.ask({ op: 'put', key, value: new Uint8Array(MIB) });
   clock.runDeferred();

@@ -33,7 +33,7 @@ it('a value is written in base64 if it is not UTF-8, or if base64 is requested',
   expect(await response.json()).toEqual({ value: text.toString('base64'), encoding: 'base64' });
 });
 
-it('streaming JSON yields to the event loop between chunks, from the fourth chunk on', async () => {
+it('streaming JSON yields to the event loop from the fourth chunk on', async () => {
   let steps = 0;
   const throttle = async (): Promise<void> => void steps++;
   const items = Array.from({ length: 20_000 }, (_, number) => ({ number }));

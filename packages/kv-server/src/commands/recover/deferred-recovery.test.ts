@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { ServerCluster } from '../../testing/server-cluster.ts';
 import { cancelRecovery, recoverIfRequested, requestRecovery } from './deferred-recovery.ts';
 
-it('a server carries out a requested recovery once, and only if its log is still the log that the operator saw', async ({
+it('a server carries out a requested recovery only if its log has not changed since the request', async ({
   onTestFinished,
 }) => {
   const cluster = await ServerCluster.create();

@@ -96,7 +96,7 @@ function positionsOf({ entries }: StoredLog): string {
 }
 
 describe('the choice of the best copy', () => {
-  it('prefers the log that ends in the latest term, then the longest log, regardless of the order of the directories', async () => {
+  it('prefers the log that ends in the latest term, and then the longest log', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1, 1, 1, 1]);
     await node(disk, 'n2', [1, 1, 3]);
@@ -124,7 +124,7 @@ describe('the choice of the best copy', () => {
   it.each([
     ['another identity', { identity: 'f'.repeat(32) }],
     ['none, as the first release began it', { identity: '' }],
-  ])('is refused for clusters that were created separately: %s', async (_, more) => {
+  ])('is refused if the clusters were created separately (identity of the second cluster: %s)', async (_, more) => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await node(disk, 'n2', [1], more);
@@ -134,7 +134,7 @@ describe('the choice of the best copy', () => {
     );
   });
 
-  it('reports that a majority needs no recovery, and which writes may be lost if fewer voters survive', async () => {
+  it('reports which writes may be lost, depending on whether a majority of the voters survives', async () => {
     const disk = new SimulatedFileSystem();
     for (const name of ['n1', 'n2']) await node(disk, name, [1]);
     const two = await inspectSurvivors(['/n1', '/n2'], disk);
@@ -166,7 +166,7 @@ describe('a recovery', () => {
     );
   });
 
-  it('does not change a node that is already the only voter, so running the command twice is harmless', async () => {
+  it('does not change a node that is already the only voter', async () => {
     const disk = new SimulatedFileSystem();
     await node(disk, 'n1', [1]);
     await recoverBest(['/n1'], disk, new SeededRandom(7), CLOCK);
@@ -177,7 +177,7 @@ describe('a recovery', () => {
     expect(await contentsOf(disk, 'n1')).toEqual(before);
   });
 
-  it('survives a power failure at any point, and is finished by repeating the command', async () => {
+  it('can be finished by repeating the command after a power failure at any point', async () => {
     const sound = new SimulatedFileSystem();
     await node(sound, 'n1', [1, 1, 2]);
     await node(sound, 'n2', [1, 1]);

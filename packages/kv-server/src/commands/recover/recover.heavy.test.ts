@@ -95,7 +95,7 @@ describe('a recovery on a machine whose clock is behind the data', () => {
 });
 
 describe('a cluster that lost two of its three nodes for good', () => {
-  it("continues with the third node's data, refuses the old members, and admits them when they return empty", async () => {
+  it("continues with the third node's data, and admits the old members only after they are emptied", async () => {
     const servers = await cluster.startThree(OPTIONS);
     const [first, , third] = servers as [KvServer, KvServer, KvServer];
     for (let count = 0; count < 50; count++) await put(first, `k${count}`, `value ${count}`);
@@ -205,7 +205,7 @@ describe('directories that cannot be recovered', () => {
     ['a path that leads nowhere', ['nowhere'], EXIT.directory, 'expected a directory'],
     ['a file', ['file'], EXIT.directory, 'expected a directory'],
     ['a directory of something else', ['empty'], EXIT.data, 'not the data directory of a node'],
-  ])('%s is refused', async (_, words, code, message) => {
+  ])('recover refuses an invalid argument: %s', async (_, words, code, message) => {
     await writeFile(join(directory, 'file'), '');
     await mkdir(join(directory, 'empty'));
     const argv = words.map((word) => (word.startsWith('-') ? word : join(directory, word)));
@@ -216,7 +216,7 @@ describe('directories that cannot be recovered', () => {
     }
   });
 
-  it('a directory that a server is using is refused, and so is a directory that never had data', async () => {
+  it('recover refuses a directory that is in use or has never held data', async () => {
     await cluster.setMembers('n1', 'n2', 'n3');
     await start('n1');
     const path = join(directory, 'n1');

@@ -118,7 +118,7 @@ it("a restore creates a new cluster with everything that existed at the backup's
   expect(identity).not.toBe((await call(old, 'GET', 'members'))['identity']);
 });
 
-it('if a backup was restored on every server and they meet only after starting, only one server keeps running', async () => {
+it('only one server keeps running if a backup was restored separately on every server', async () => {
   const file = join(directory, 'backup');
   const about = { cluster: 'seaworthy', createdAt: 0, revision: 0, keys: 0, release: '' };
   const writer = await BackupWriter.create(file, about, null);

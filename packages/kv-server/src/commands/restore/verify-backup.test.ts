@@ -56,7 +56,7 @@ function* editsOf(records: readonly EditableRecord[]): Generator<[string, Edit]>
 }
 
 it.each([1, 4, NEWEST_LEVEL])(
-  '`backup verify` accepts a state of feature level %i if and only if the state can be restored',
+  '`backup verify` accepts exactly the states that can be restored (feature level %i)',
   async (level) => {
     const directory = await mkdtemp(join(tmpdir(), 'seaworthy-verify-'));
     onTestFinished(() => rm(directory, { recursive: true }));

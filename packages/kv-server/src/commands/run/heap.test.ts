@@ -44,7 +44,7 @@ it('the server collects garbage once when it becomes idle after a burst', () => 
   expect(collected).toHaveLength(1);
 });
 
-it('the server shrinks a large young generation once it is idle, unless the pause would be long', () => {
+it('an idle server shrinks a large young generation, unless the pause would be long', () => {
   const collections = (young: number, objects: number, mibPerCheck: number): number => {
     const clock = new VirtualClock();
     let count = 0;
@@ -65,7 +65,7 @@ it('the server shrinks a large young generation once it is idle, unless the paus
   expect([collections(29, 20, 5), collections(2, 20, 0.2), collections(29, 200, 0.2)]).toEqual([0, 0, 0]);
 });
 
-it('the server collects garbage sooner as less memory is left, and not at all while nothing grows', () => {
+it('the less memory is left, the sooner the server collects garbage', () => {
   const clock = new VirtualClock();
   let [resident, used, collections] = [0, 0, 0];
   const collect = (): void => {
@@ -110,7 +110,7 @@ it('while memory is short, the server returns pages to the kernel whenever its r
   expect([370, 380, 400, 410, 310, 380].map(after)).toEqual([0, 1, 1, 2, 2, 3]);
 });
 
-it('while it refuses requests for lack of memory, the server collects garbage once a second even if memory does not grow', () => {
+it('the server collects garbage once a second while it refuses requests for lack of memory', () => {
   const clock = new VirtualClock();
   let [collections, refusals] = [0, 0];
   const heap = { resident: () => 490 * MIB, used: () => 0, collect: () => void collections++ };
@@ -123,7 +123,7 @@ it('while it refuses requests for lack of memory, the server collects garbage on
   expect(collections).toBeLessThanOrEqual(4);
 });
 
-it('the server checks its memory less often when it is far from its limit', () => {
+it('the further the server is from its memory limit, the less often it checks its memory', () => {
   const checksInTenSeconds = (residentMib: number, limitMib: number, isBusy = true): number => {
     const clock = new VirtualClock();
     let checks = 0;

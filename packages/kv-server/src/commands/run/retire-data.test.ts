@@ -25,7 +25,7 @@ async function swapNote(path: string, next: string): Promise<string | null> {
 }
 
 describe('the files of a retired data directory', () => {
-  it('form a complete data directory inside the original directory, which then counts as empty', async () => {
+  it('form a complete data directory inside the original directory', async () => {
     await swapNote(directory, 'old');
     const folder = await retireData(directory, { reason: 'removed', identity: 'a', member: 'kv-3' });
     expect(await swapNote(directory, 'new')).toBeNull();

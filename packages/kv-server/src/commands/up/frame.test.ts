@@ -50,7 +50,7 @@ describe('layOut', () => {
     ]);
   });
 
-  it('fits into every window, and shows the selected node if the window has at least two lines', () => {
+  it('fits into a window of any size', () => {
     const rows = Array.from({ length: 15 }, (_, at) => running(`n${at + 1}`, 1_000_000 * at));
     const long = {
       ...view,

@@ -68,7 +68,7 @@ const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
   return leader?.voters.length === count && voters.length === count;
 };
 
-it('a local cluster adds, stops, starts, kills, wipes and removes nodes, and remembers its nodes at the next start', async () => {
+it('a local cluster lets the user manage its nodes, and remembers them at the next start', async () => {
   for (const name of cluster.names) cluster.start(name);
   await expect(cluster.add()).rejects.toThrow(/requires a leader/);
   await untilTable('3 voters that follow one leader', allVote(3));

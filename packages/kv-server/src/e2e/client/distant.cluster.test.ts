@@ -46,7 +46,7 @@ async function distantAddressOf({ peers }: Machine): Promise<string> {
   return `127.0.0.1:${(relay.address() as AddressInfo).port}`;
 }
 
-it("TLS members that are 300 ms apart report each other's status, refuse a copy of a running node, and replace a member", async () => {
+it('a cluster with TLS can replace a member when its nodes are 300 ms apart', async () => {
   const machines = await processCluster.machines('n1', 'n2', 'n3', 'n4');
   const [n1, n2, n3, n4] = machines;
   const [at1, at2, at3, at4 = ''] = await Promise.all(machines.map(distantAddressOf));

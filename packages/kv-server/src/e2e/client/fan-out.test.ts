@@ -62,7 +62,7 @@ const WATCHES: Record<string, (ports: Ports, count: Count) => void | Promise<voi
 };
 
 it.each(Object.entries(WATCHES))(
-  'a long watch event (%s) waits until the output budget has capacity, and releases all its bytes once it is sent',
+  'a long watch event waits until the output budget has capacity (%s)',
   async (_, watch) => {
     const lines = await freePort();
     const server = await startAlone({

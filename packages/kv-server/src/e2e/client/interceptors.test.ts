@@ -89,7 +89,7 @@ it('a client interceptor sees the result or the error of a call', async () => {
   expect(error).toMatchObject({ code: 'not_a_number' });
 });
 
-it('a client interceptor sees a transaction function once, and also sees each of its reads and commits with their keys', async () => {
+it('a client interceptor sees a transaction function once, and the reads and commit of every attempt', async () => {
   let runs = 0;
   await kv.transaction(async (tx) => {
     await tx.get('read');
@@ -100,7 +100,7 @@ it('a client interceptor sees a transaction function once, and also sees each of
   expect(seen).toEqual(['transaction', ...attempt, ...attempt]);
 });
 
-it('an applied write succeeds even if the server refuses its retry, and a client interceptor sees the write only once', async () => {
+it('a write that was applied succeeds even if the server refuses its retry', async () => {
   onServer = (_, next) => {
     onServer = ({ refuse }) => refuse('no');
     cluster.cutOff(kv);
@@ -153,7 +153,7 @@ it.each<[string, ClientInterceptor, string]>([
   expect(await cluster.client.get('unsent')).toBeNull();
 });
 
-it('the client warns, but returns the result, if an interceptor throws after the write', async () => {
+it('if an interceptor throws after a write, the client warns and still returns the result', async () => {
   const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
   onTestFinished(() => warned.mockRestore());
   current = (_, next) => next().then(fault);

@@ -52,7 +52,7 @@ it('a watch receives all previous values of a 75 MB deletion, split into fragmen
   expect(events).toBe(KEYS);
 });
 
-it('the store splits a deletion of over 10,000 keys if the previous values would be too large for a native watch', async () => {
+it('a native watch receives every previous value when over 10,000 large keys are deleted', async () => {
   const server = await startAlone({
     memoryBytes: 2 ** 33,
     settings: { ...DEFAULT_SETTINGS, historyBytes: 2 ** 28 },

@@ -29,7 +29,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   ['a typed watch', () => kv.scope('quiet/', { schema: z.string() }).watch()],
   ['its typed revisions', () => kv.scope('quiet/', { schema: z.string() }).watch().revisions()],
   ['the observer of an election', () => kv.election('quiet').observe()],
-])('%s can be ended while it waits, by return() or by destroying its stream', async (_, open) => {
+])('a waiting iterator can be ended by return() or by destroying its stream: %s', async (_, open) => {
   const iterator = open()[Symbol.asyncIterator]();
   const pending = Promise.all([iterator.next(), iterator.next()]);
   await watches(1);
@@ -46,7 +46,7 @@ it.each<[string, () => AsyncIterable<unknown>]>([
   await watches(0);
 });
 
-it('a watch misses no change if one loop over it is exited while waiting and another loop is started', async () => {
+it('a watch misses no change between the end of one loop over it and the start of the next', async () => {
   const watch = await kv.watch({ key: 'k' }).ready();
   const first = watch[Symbol.asyncIterator]();
   void first.next();

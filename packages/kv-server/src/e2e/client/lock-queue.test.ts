@@ -42,7 +42,7 @@ const acquire = (permits: number) =>
   permits === 1 ? kv.lock('q', LONG) : kv.semaphore('q', { permits }).acquire(LONG);
 
 it.each([1, 3])(
-  'with %d permits, the bytes that a waiter reads do not grow with the length of the queue',
+  'the number of bytes that a waiter reads does not grow with the queue (permits: %d)',
   async (permits) => {
     const bytesEach = async (length: number): Promise<number> => {
       const before = received;
@@ -60,7 +60,7 @@ it.each([1, 3])(
 );
 
 it.each([1, 3])(
-  'with %d permits, waiters are served in the order in which their keys were created, not in key order',
+  'waiters are served in order of arrival, not in key order (permits: %d)',
   async (permits) => {
     const leases = await Promise.all(Array.from({ length: 12 }, () => kv.lease(LONG)));
     const queue: { key: Promise<string> | string; isHolder?: boolean }[] = [];

@@ -5,7 +5,7 @@ import { startTestCluster } from '../../test-cluster/index.ts';
 
 const client = { timeoutMs: 60_000 };
 
-it('a mirror of a prefix survives an outage during which the history is compacted, and ends when its user loses read access', async () => {
+it('a mirror survives an outage during which the history is compacted', async () => {
   await using cluster = await startTestCluster({ nodes: 3, accessControl: true, client });
   const root = cluster.client;
   const app = await cluster.connect(await cluster.createUser('app', [{ prefix: 'f/', access: 'read' }]));
@@ -45,7 +45,7 @@ it('a mirror of a prefix survives an outage during which the history is compacte
   }
 });
 
-it('a mirror reports a revision larger than a page as one change, and does not confuse keys that are not UTF-8', async () => {
+it('a mirror reports a revision as one change even if the revision spans several pages', async () => {
   await using cluster = await startTestCluster({ client });
   const kv = cluster.client;
   await using mirror = await kv.mirror();

@@ -128,7 +128,7 @@ describe('putMany, getMany and deleteMany', () => {
   const keys = Array.from({ length: 1_000 }, (_, at) => `many/${at}`);
   const all = (value: string): Map<string, string> => new Map(keys.map((key) => [key, value]));
 
-  it('write all keys at one revision, and read all keys at one revision while they change', async () => {
+  it('write and read all keys at a single revision', async () => {
     const { revision } = await app.putMany(all('old'), HOUR);
     const [items] = await Promise.all([app.getMany(['none', ...keys, 'many/0']), app.putMany(all('new'))]);
     expect(items.map((item) => item?.key)).toEqual([undefined, ...keys, 'many/0']);
@@ -182,7 +182,7 @@ describe('writes other than put', () => {
     await until('the keys to expire', async () => (await kv.count()) === 0);
   });
 
-  it("lose no concurrent change when they are given ttlMs, and keep the key's first expiry", async () => {
+  it('lose no concurrent change when they are given ttlMs', async () => {
     const both = () => [app.increment('hits', 1, HOUR), app.append('marks', 'x', HOUR)];
     expect(await leasesAddedBy(() => Promise.all([1, 2, 3].flatMap(both)))).toBe(2);
     expect((await app.getMany(['hits', 'marks'])).map((item) => item?.text)).toEqual(['3', 'xxx']);

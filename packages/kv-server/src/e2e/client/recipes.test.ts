@@ -57,7 +57,7 @@ describe('tryLock', () => {
 });
 
 describe('withLock', () => {
-  it('passes the token and the condition to the function, returns its result, and releases the lock', async () => {
+  it('runs the function while holding the lock, and releases the lock afterwards', async () => {
     const run = await kv.withLock('job', ({ held }) => kv.transaction({ if: [held] }), LONG);
     expect(run.succeeded).toBe(true);
     const error = new Error('mine');
@@ -81,7 +81,7 @@ describe('withLock', () => {
 });
 
 describe('a semaphore', () => {
-  it('admits as many holders as it has permits, and admits waiters in order of arrival when any holder leaves', async () => {
+  it('admits waiters in order of arrival as permits become free', async () => {
     const semaphore = kv.semaphore('pool', { permits: 2, ...LONG });
     const [oldest, second] = [await semaphore.acquire(), await semaphore.acquire()];
     expect(await semaphore.tryAcquire()).toBeNull();
@@ -97,7 +97,7 @@ describe('a semaphore', () => {
     expect(await fourth).toBe(true);
   });
 
-  it('refuses a different number of permits while it is in use, and refuses the name of a held lock', async () => {
+  it('refuses a name that is in use by a lock or with a different number of permits', async () => {
     const permit = await kv.semaphore('pool', { permits: 1 }).acquire(LONG);
     const larger = kv.semaphore('pool', { permits: 5, ...LONG });
     await expect(larger.acquire()).rejects.toThrow('in use with permits: 1, not 5');
@@ -109,7 +109,7 @@ describe('a semaphore', () => {
     await expect(larger.acquire()).rejects.toThrow('in use as a lock');
   });
 
-  it('does not overtake a waiter that has a different number of permits, because that waiter may still become a holder', async () => {
+  it('does not overtake a waiter that has a different number of permits', async () => {
     const semaphore = kv.semaphore('pool', { permits: 3, ...LONG });
     await using _ = await semaphore.acquire();
     await using lease = await kv.lease(LONG);
@@ -150,7 +150,7 @@ describe('an election', () => {
     expect((await last).done).toBe(true);
   });
 
-  it('queues a candidate again if it loses its place, and gives up only at the timeout', async () => {
+  it('queues a candidate again if the candidate loses its place', async () => {
     const election = kv.election('boss');
     const first = await election.campaign('a', LONG);
     await expect(election.campaign('late', { ...LONG, timeoutMs: 5 })).rejects.toThrow('not won within 5 ms');
@@ -215,7 +215,7 @@ describe('a registration', () => {
     ['put without a lease', () => kv.put('me', 'other')],
     ['ended with its lease', () => revokeLeaseOf('me')],
   ])(
-    'restores its latest value when its key is %s, and deletes the key when it is closed',
+    'restores its latest value after its key is %s',
     async (_, remove) => {
       const registration = await kv.register('me', 'one', LONG);
       const events = eventsOf(registration);
@@ -229,7 +229,7 @@ describe('a registration', () => {
     },
   );
 
-  it("yields to a newer registration of the same key, and neither registration deletes the other's key", async () => {
+  it('yields to a newer registration of the same key', async () => {
     const older = await kv.register('me', 'older', LONG);
     const newer = await kv.register('me', 'newer', LONG);
     await until('the older one to yield', () => !older.registered);
@@ -250,7 +250,7 @@ describe('a registration', () => {
     expect(await kv.get('me')).toMatchObject({ text: 'newest', version: 2 });
   });
 
-  it('reports that it is lost during an outage, registers again afterwards, and ends when its client is closed', async () => {
+  it('reports that it is lost during an outage, and registers again afterwards', async () => {
     const client = await connectUser();
     const short = await client.scope(prefix).register('me', 'one', { ttlMs: 500 });
     cluster.cutOff(client);

@@ -103,7 +103,7 @@ function expectGrowing(clusters: readonly Used[], above: number, below: number):
   expect(highest).toBeLessThan(below);
 }
 
-it('revisions and ids keep growing, and stay within 14 digits, across any restore or recovery', async () => {
+it('revisions and ids keep growing across restores and recoveries, without exceeding 14 digits', async () => {
   const original = await use('n0');
   const first = await restored(original.backup);
   const later = [
@@ -116,7 +116,7 @@ it('revisions and ids keep growing, and stay within 14 digits, across any restor
   expectGrowing([original, first, ...later], 0, 1e14);
 });
 
-it('revisions of 16 digits keep growing, also when an older backup is restored as the upgrade guide says', async () => {
+it('16-digit revisions keep growing across restores and recoveries', async () => {
   const original = await use('n0');
   const long = await restored(original.backup, ...LONG);
   // This simulates a store restored by an earlier release, whose revisions continued from the current time in
@@ -153,7 +153,7 @@ describe('a clock that is far ahead', () => {
       );
   });
 
-  it("causes a warning as soon as revisions would have 15 digits, even if the file's date agrees with the clock", async () => {
+  it('causes a warning as soon as revisions would have 15 digits', async () => {
     const file = await etcdSnapshot();
     const warningOn = async (date: string): Promise<string> => {
       nowMs = Date.parse(date);

@@ -78,7 +78,7 @@ describe('a server interceptor that checks values', () => {
     ['a transaction function', () => kv.transaction((tx) => tx.put(key, bad))],
     ['an election', () => kv.election('config').campaign(bad)],
     ['a registration', () => kv.register(key, bad)],
-  ])('refuses %s from the client library, and the library does not retry it', async (_, write) => {
+  ])('refuses a write from the client library, which does not retry: %s', async (_, write) => {
     await expect(write()).rejects.toMatchObject({ ...REFUSED, message: 'no' });
     expect(calls.filter(({ operations }) => operations.some(({ value }) => value))).toHaveLength(1);
     expect(await kv.count({ prefix: 'config' })).toBe(0);
@@ -217,7 +217,7 @@ describe('pipelined writes', () => {
         ),
     ],
   ])(
-    'keep their order in the %s protocol, even if an interceptor approves them in reverse order',
+    'keep their order even if an interceptor approves them in reverse (%s protocol)',
     async (key, write) => {
       const waiting: (() => void)[] = [];
       current = (_, next) => new Promise<void>((resolve) => waiting.push(resolve)).then(next);

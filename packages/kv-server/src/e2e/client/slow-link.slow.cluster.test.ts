@@ -41,7 +41,7 @@ const pageSocket: ClientOptions['connectSocket'] = (url, handlers) => {
 describe.concurrent.for([
   ['Node.js', undefined],
   ['a page', pageSocket],
-] as const)('a default client in %s, at 1 Mbit/s and 300 ms', ([, connectSocket]) => {
+] as const)('a client with default options in %s, on a link with 1 Mbit/s and 300 ms of latency', ([, connectSocket]) => {
   async function start({ onTestFinished }: TestContext) {
     const cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
     const { hostname, port } = new URL(cluster.client.endpoints[0] as string);

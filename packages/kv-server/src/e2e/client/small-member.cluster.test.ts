@@ -11,7 +11,7 @@ import {
 
 const memory = (mebibytes: number): string[] => ['--memory-bytes', String(mebibytes * 2 ** 20)];
 
-it('a member with little memory lowers the quota only if the data still fits, and doctor names that member', async () => {
+it('a member with little memory lowers the quota only if the data still fits', async () => {
   const processCluster = await ProcessCluster.open();
   onTestFinished(() => processCluster.close());
   const [n1, n2, n3, learner, awaited] = await processCluster.machines('n1', 'n2', 'n3', 'n4', 'n5');

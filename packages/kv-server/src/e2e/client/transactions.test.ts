@@ -62,7 +62,7 @@ describe('tx.list', () => {
     ['an insertion before the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'g', '', 2],
     ['changes beyond the limit in reverse', { ...RANGE, limit: 1, reverse: true }, 'e', 'd', 1],
   ])(
-    'reruns the transaction after %s only if the listed keys are affected',
+    'reruns the transaction only if a concurrent write affects the listed keys: %s',
     async (_, options, put, deleted, expected) => {
       const kv = await scopeWith('cdf');
       const puts = Array.from(put, (key) => ({ put: key, value: 'new' }));
@@ -89,7 +89,7 @@ describe('tx.list', () => {
     expect(keys).toBe('abc');
   });
 
-  it('refuses a commit that would need too many conditions, but lists any number of keys in a read-only transaction', async () => {
+  it('refuses a commit that would need too many conditions', async () => {
     const kv = await scopeWith(Array.from({ length: 1_022 }, (_, at) => `k${at}`));
     const copy = async (tx: Draft): Promise<void> => tx.put('all', await listed(tx, { prefix: 'k' }));
     await expect(kv.transaction(copy)).rejects.toThrow(/read 1023 keys and ranges .* maximum is 1024/);
@@ -141,7 +141,7 @@ it('the condition lock.held is true in every scope until the lock is released', 
   }
 });
 
-it("a copy of lock.held whose `of` is changed refers to that key within the transaction's scope", async () => {
+it("a copy of lock.held with a different key is resolved in the transaction's scope", async () => {
   await using lock = await app.lock('job');
   const moved = { ...lock.held, of: `app/${lock.key}` };
   expect((await cluster.client.transaction({ if: [moved] })).succeeded).toBe(true);

@@ -22,7 +22,7 @@ function having(count: number, rest: Partial<Token> = {}): Access {
   });
 }
 
-it('a new token is accepted at the limit once the other tokens have expired, except when a log of level 3 is replayed', () => {
+it('from level 4 on, expired tokens do not count towards the token limit', () => {
   const access = having(10_000);
   expect(() => access.apply(add('new'), 499, 4)).toThrow('maximum');
   expect(() => access.apply(add('new'), 500, 3)).toThrow('maximum');
@@ -30,7 +30,7 @@ it('a new token is accepted at the limit once the other tokens have expired, exc
   expect([...access.tokens.keys()]).toEqual(['new']);
 });
 
-it('a new login at the limit evicts the oldest login, and a restarted replica evicts the same login', () => {
+it('a new login at the limit evicts the oldest login, even on a restarted replica', () => {
   const access = having(10_000, { isLogin: true });
   access.apply(add('a', 'old'), 0, 4);
   const restarted = Access.restore(access.capture());

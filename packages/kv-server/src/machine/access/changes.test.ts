@@ -5,7 +5,7 @@ import { encodeLevel, NEWEST_LEVEL } from '../entries/level.ts';
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { encodeAccess } from './changes.ts';
 
-it('a replica refuses an access change with an invalid name and continues, but stops at an unknown kind of change', () => {
+it('a replica refuses an access change with an invalid name, but stops if the kind of change is unknown', () => {
   const machine = new KvStateMachine();
   const apply = (data: Uint8Array) =>
     machine.apply([{ index: logIndex(machine.lastIndex + 1), term: term(1), kind: 'command', data }]).flat();

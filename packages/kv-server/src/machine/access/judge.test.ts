@@ -95,7 +95,7 @@ describe('the authorization of a write when it is applied', () => {
     );
   });
 
-  it('checks the keys that are attached to a lease at that time, and does not reveal them in the refusal', () => {
+  it('checks the keys that are currently attached to a lease, without revealing them', () => {
     const { machine, as, ask } = setUp();
     ask(ADMIN, txn({ do: 'grant', lease: 7, ttlMs: 1_000 }, putOn('secret', 7)));
     const actions = [
@@ -155,7 +155,7 @@ describe('the authorization of an access change when it is applied', () => {
     expect(codeOf(setUp().as(sender, encodeAccess(wanted)))).toBe(code);
   });
 
-  it('refuses a change, from level 5 on, if the server that proposed it did not know that access control is on', () => {
+  it('from level 5 on, refuses a change whose proposer did not know that access control is on', () => {
     const unchecked = encodeAccess({ do: 'set-user', name: 'stranger', roles: ['root'] });
     expect([5, 4].map((level) => codeOf(setUp(level).apply(unchecked)))).toEqual(['busy', 'ok']);
   });
@@ -175,7 +175,7 @@ describe('the last root user', () => {
     expect(change(otherRoot, last, token('t', 'other'), last)).toEqual(['ok', 'root_required', 'ok', 'ok']);
   });
 
-  it('cannot lose its last token while it has no password, and a login does not count as a token', () => {
+  it('cannot lose its last token while it has no password', () => {
     const { change } = setUp();
     const login = token('l', 'admin', { password: 'of admin' });
     expect(change(login, dropPassword)).toEqual(['ok', 'root_required']);

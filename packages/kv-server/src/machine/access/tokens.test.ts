@@ -32,7 +32,7 @@ it.each([
   expect([countOf(access, 'service'), access.tokens.size]).toEqual([left, 10_000]);
 });
 
-it('a user can add logins after another user has reached the limit, and a token that is not a login evicts no logins', () => {
+it('a user can log in after another user has reached the login limit', () => {
   const access = withUsers();
   logIn(access, 6, 'probe', 0, 10_000);
   logIn(access, 6, 'service', 10_000, 300);
@@ -40,7 +40,7 @@ it('a user can add logins after another user has reached the limit, and a token 
   expect([countOf(access, 'service'), access.tokens.size]).toEqual([300, 10_001]);
 });
 
-it.each([5, 6])('at level %i, a replica that has restored a snapshot evicts the same logins', (level) => {
+it.each([5, 6])('a replica restored from a snapshot evicts the same logins as the original (level %i)', (level) => {
   const access = withUsers();
   logIn(access, level, 'probe', 0, 5_050);
   logIn(access, level, 'service', 5_050, 4_950);

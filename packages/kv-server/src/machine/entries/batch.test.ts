@@ -56,7 +56,7 @@ describe('a batch', () => {
     expect(Buffer.from(together.get(text('a')).current?.value ?? [])).toEqual(Buffer.from('4'));
   });
 
-  it('is refused if it is malformed, and cannot open sessions, because two sessions could get the same id', () => {
+  it('is refused if it is malformed, and cannot open sessions', () => {
     const machine = new KvStateMachine();
     const [malformed = []] = machine.apply([entry(1, encodeBatch([put('a', '1')]).subarray(0, 20))]);
     expect(malformed.map(codeOf)).toEqual(['invalid_request']);

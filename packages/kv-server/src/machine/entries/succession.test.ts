@@ -94,7 +94,7 @@ describe('a succession', () => {
     expect(Math.min(...numbersOf(successor))).toBeGreaterThan(MONDAY + BLIND_MARGIN);
   });
 
-  it('ends all sessions, and keeps each lease with its keys, but the lease can only be revoked and not renewed or used', async () => {
+  it('ends all sessions, and keeps leases without letting them be renewed', async () => {
     const successor = await successorOf(original(), MONDAY);
     expect([successor.sessions, successor.keys, successor.level]).toEqual([0, 1, 5]);
     expect(leaseIn(run(successor, { do: 'renew', lease: 1 })).ttlMs).toBe(0);
@@ -134,7 +134,7 @@ describe('a succession', () => {
     expect(stateOf('k')).toBeNull();
   });
 
-  it('does not renumber the revisions from before an earlier succession that is not in a snapshot yet', async () => {
+  it('does not renumber revisions that precede an earlier succession', async () => {
     const successor = await successorOf(await successorOf(original(), MONDAY, 0), MONDAY + A_SECOND, 0);
     expect(successor.get(KEY).current?.modRevision).toBe(MONDAY);
     expect(successor.revision).toBe(MONDAY + A_SECOND + 1);
@@ -153,7 +153,7 @@ it.each([
   [4, 3],
   [5, 2],
 ])(
-  'at level %i, a compaction at revision 3 keeps the changes after revision %i, including in a snapshot',
+  'at level %i, a compaction at revision 3 keeps the changes after revision %i',
   async (level, kept) => {
     const machine = new KvStateMachine();
     apply(machine, encodeLevel(level));

@@ -77,7 +77,7 @@ function change(model: Model, revision: number, name: string, value: string): vo
 }
 
 describe('KeyValueStore', () => {
-  it('behaves like a Map, and each capture keeps the state that the store had when the capture was taken', () => {
+  it('behaves like a Map, and its captures are unaffected by later changes', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 300, size: 'max' }), fc.nat({ max: 200 }), (steps, fill) => {
         const store = new KeyValueStore([3, 4], 0, new RecordPages(0));

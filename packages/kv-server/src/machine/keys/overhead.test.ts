@@ -59,13 +59,13 @@ describe('a quota that counts overhead', () => {
     expect(machine.store.isFull).toBe(true);
   });
 
-  it('counts only keys and values below feature level 5', () => {
+  it('ignores the overhead below feature level 5', () => {
     const machine = machineWith(settings, 4);
     expect(run(machine, put('a'), put('b'), put('c'), grant(1))).toBe('ok');
     expect(machine.store.quotaUsedBytes).toBe(3);
   });
 
-  it('counts leases and their keys, and arrives at the same total after a rollback and after a restore', async () => {
+  it('counts leases and their keys consistently across rollbacks and restores', async () => {
     const quotaBytes = LEASE_OVERHEAD_BYTES + 2 + keyOverhead(1, 1) + keyOverhead(1, 0);
     const machine = machineWith({ ...settings, quotaBytes });
     expect(run(machine, grant(1), put('a', 1), put('b', 1))).toBe('quota_exceeded');
@@ -105,7 +105,7 @@ describe('the memory for answers', () => {
     return { machine, sessions: [open(), open(), open()] };
   }
 
-  it('is limited by expiring the oldest session that keeps many answers, including on a restored replica', async () => {
+  it('is limited by expiring the oldest session that keeps many answers', async () => {
     const { machine, sessions } = setUp();
     const [modest, old, young] = sessions;
     mismatch(machine, modest, 1);

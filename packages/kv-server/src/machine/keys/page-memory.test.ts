@@ -5,7 +5,7 @@ import { KvStateMachine } from '../kv-state-machine.ts';
 import { PageMemory } from './page-memory.ts';
 
 it.each([5_000, 100_000])(
-  'the store reuses pages while a snapshot is written, but not the pages that the snapshot or a reader still needs (values of %i bytes)',
+  'the store reuses only pages that no snapshot or reader still needs (values of %i bytes)',
   async (size) => {
     const replica = new Replica(5);
     const { machine } = replica;

@@ -40,7 +40,7 @@ it('the store compacts pages as fast as transactions overwrite scattered keys', 
   expect(records.heldBytes).toBeLessThan(before * 1.7);
 });
 
-it('a small write searches only a few pages while none is worth compacting, and later writes still find a page once one qualifies', () => {
+it('a small write examines only a few pages in its search for a page to compact', () => {
   const value = new Uint8Array(30_000);
   const { store, records } = setUp(2_400, value);
   // A store stays in this state while its garbage shares pages with changes that the history needs.
@@ -73,7 +73,7 @@ function afterLargeDeletion(keys: number): ReturnType<typeof setUp> {
   return { store, records };
 }
 
-it('the store moves the last versions of keys that were deleted together, without searching through the changes of that deletion', () => {
+it('the store reclaims memory after a large deletion without searching the history for each key', () => {
   const { store, records } = afterLargeDeletion(1_000);
   const { journal, revision } = store;
   const before = records.heldBytes;
@@ -103,7 +103,7 @@ it('the store releases a large revision in small steps while its keys are writte
     expect(Buffer.from(store.get(keyOf(at * 20))?.value ?? [])).toEqual(keyOf(at));
 });
 
-it('the store compacts a long history without visiting each change, and reports the size of the remaining history correctly', () => {
+it('the store compacts a long history without visiting each change', () => {
   const { store } = setUp(1, new Uint8Array(5));
   const write = (): unknown => store.write(keyOf(0), new Uint8Array(5), 0);
   store.forgetBefore(1);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { REPLY_FORMAT } from './reply-format.ts';
 
-it("a session stores a transaction's result without retaining the buffer that the result shares with other results", () => {
+it("a session stores a copy of a transaction's result instead of retaining a shared buffer", () => {
   const result = new Uint8Array(4_096).fill(7).subarray(100, 200);
   const reply: Reply = {
     ok: true,

@@ -87,7 +87,7 @@ async function restored(all: Uint8Array, chunkBytes = 65_536): Promise<KvStateMa
 }
 
 describe('replicas', () => {
-  it('that apply the same log give the same answers and reach the same state, however the log is batched', () => {
+  it('that apply the same log behave identically, however the log is batched', () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 10 }), (list, batch) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];

@@ -9,7 +9,7 @@ it.each([
   refusal('transaction_too_large', 'the answer would have more than 9 bytes', { limit: 'answer' }),
   refusal('compacted', 'revision 1 is compacted', { since: 2 }),
 ])(
-  'a refusal is stored without its "limit" field, which is recovered when the refusal is decoded: case %#',
+  "a refusal's \"limit\" field is not stored, but is recovered on decoding: case %#",
   (reply) => {
     const bytes = encodeStoredReply(reply);
     expect(Buffer.from(bytes).toString()).not.toContain('limit');

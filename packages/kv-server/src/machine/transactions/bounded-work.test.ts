@@ -42,7 +42,7 @@ describe('deleted keys', () => {
     visits.mockRestore();
   });
 
-  it('are omitted from reads at every revision exactly as in a reference model, including after a rollback', () => {
+  it('are omitted from reads at every revision, as in a reference model', () => {
     const [random, replica] = [new SeededRandom(1), new Replica(5)];
     replica.apply(encodeSettings({ ...INITIAL_SETTINGS, historyBytes: 60_000 }));
     const states: string[][] = [[]];
@@ -78,7 +78,7 @@ describe('reads of the past', () => {
     return replica;
   }
 
-  it('end their page early after going through a million versions, and are refused if the transaction reads further', () => {
+  it('may visit at most a million versions in one transaction', () => {
     const replica = withVersions(5, 10_000);
     const reads = times(99, () => get(one('q1'), 1));
     expect(replica.do(...reads, get(ALL, 1)).at(-1)).toMatchObject({ count: 1, next: bytes('q2') });
@@ -87,7 +87,7 @@ describe('reads of the past', () => {
     expect(query).toMatchObject({ refusal: { code: 'transaction_too_large' } });
   });
 
-  it('are limited before they enter the log while the feature level is too low for replicas to enforce the limit', () => {
+  it('are limited before they enter the log if replicas cannot enforce the limit yet', () => {
     const replica = withVersions(4, 25_000);
     const reads = times(1_000, () => get(one('q1'), 1));
     expect(replica.do(...reads.slice(0, 50))).toHaveLength(50);
@@ -138,7 +138,7 @@ describe('leases', () => {
     expect(replica.machine.keys).toBe(0);
   });
 
-  it('whose ids clients chose are skipped only once in the search for a free id, even if transactions are refused', () => {
+  it('with client-chosen ids are skipped only once in the search for a free id', () => {
     const replica = new Replica(5);
     for (let first = 1; first < 11_000; first += 1_000)
       replica.do(...times(1_000, (at): Action => ({ do: 'grant', lease: first + at, ttlMs: 5 })));
@@ -176,7 +176,7 @@ describe('long keys', () => {
     expect(replica.do(remove({ ...ALL, end: bytes(long(25, 4_096)) }))).toMatchObject([{ deleted: 25 }]);
   });
 
-  it('of any length are allowed up to a fifth of the key limit, which by default is the 10,000 keys that release 0.1.0 allows', () => {
+  it('count as at most five keys each against the key limit', () => {
     const replica = limited();
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 });
     expect(replica.do(...times(20, (at) => put(long(at), '', 1)))).toHaveLength(20);
@@ -184,7 +184,7 @@ describe('long keys', () => {
     expect(replica.do(remove(ALL))).toMatchObject([{ deleted: 20 }]);
   });
 
-  it('count once per KiB against the limit of a lease, and the lease lists them in order', () => {
+  it('count once per KiB against the key limit of a lease', () => {
     const replica = limited(25);
     const keys = [long(3), long(1), 'r', long(2), long(0)];
     replica.do({ do: 'grant', lease: 1, ttlMs: 1_000 }, ...keys.map((key) => put(key, '', 1)));

@@ -30,7 +30,7 @@ function count(store: KeyValueStore, from: number, to: number, revision: number,
 }
 
 it.each([1, 2, 3])(
-  'countRange agrees with a scan while keys are created and deleted, and after rollbacks and compactions (seed %i)',
+  'countRange agrees with a scan across writes, rollbacks and compactions (seed %i)',
   (seed) => {
     const random = new SeededRandom(seed);
     const below = (limit: number): number => random.uint32() % limit;

@@ -194,7 +194,7 @@ describe('a transaction', () => {
     expect([store.all(), store.machine.revision, store.machine.leases]).toEqual([all, 1, 0]);
   });
 
-  it('is applied only once within a session, and a retry of a refused transaction gets the same refusal', () => {
+  it('is applied only once within a session, and its retries get the original answer', () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -288,7 +288,7 @@ describe('a lease', () => {
     expect([store.all(), store.refused({ do: 'revoke', lease: 1 })]).toEqual(['a=2', 'lease_not_found']);
   });
 
-  it('starts its TTL at the next timestamp in the log if its grant was forwarded without a timestamp', () => {
+  it('starts its TTL at the next timestamp in the log if its grant has no timestamp', () => {
     const store = new Store();
     store.tick(60_000);
     const { now } = store;
@@ -332,7 +332,7 @@ describe('a snapshot', () => {
     expect([copy.hash(), copy.leases]).toEqual([store.machine.hash(), 0]);
   });
 
-  it('holds the aliases of leases, and an alias stays known for a while after its lease has ended', async () => {
+  it('holds the aliases of leases', async () => {
     const store = new Store();
     const alias = Uint8Array.of(1, 2, 3);
     store.do({ ...grant(7, 1_000), alias } as Action, grant(8, 1_000));
@@ -344,7 +344,7 @@ describe('a snapshot', () => {
     expect([store.machine.leases, store.machine.leasedKeys.aliasOf(7)]).toEqual([1, alias]);
   });
 
-  it('restores a replica that ends its pages at the same key as the original, even if the two remember different deleted keys', async () => {
+  it('restores a replica that paginates ranges exactly like the original', async () => {
     const store = new Store();
     const session = store.entry(encodeCommand({ op: 'open-session' }));
     const mark = { session: session.ok ? session.answer.session : 0, sequence: 1, floor: 1 };
@@ -364,7 +364,7 @@ describe('a snapshot', () => {
   });
 });
 
-it('from level 4 on, the keys of a lease that has the maximum number of keys can be changed, and a transaction can list them only once', () => {
+it('from level 4 on, the existing keys of a full lease can be overwritten', () => {
   const store = new Store();
   store.do(grant(1, 60_000));
   for (let part = 0; part < 10; part++)

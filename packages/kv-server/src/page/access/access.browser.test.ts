@@ -86,7 +86,7 @@ describeLivePage('the view Access', { nodes: 1 }, (live) => {
     expect((await call('users')).status).toBe(401);
   });
 
-  it('shows a user with few rights only what they may see, and sends no request that the server refuses', async () => {
+  it('shows a user with few rights only what that user may see', async () => {
     await live.open('#/access');
     await input('User').fill('bob');
     await input('Password').fill(PASSWORD);

@@ -98,7 +98,7 @@ describe('the picture of a cluster', () => {
     );
   });
 
-  it('draws a partition with a bridge node as one group, and stops a message at the mark on its cut link', () => {
+  it('draws a partition with a bridge node as one group', () => {
     const cut = [...between(['n1', 'n2'], ['n4', 'n5']), { from: 'n3', to: 'n1' }];
     expect(connectedGroups(FIVE, cut)).toEqual([FIVE]);
     const layout = layOut([{ nodes: FIVE, title: '' }], 800, 400);
@@ -159,7 +159,7 @@ describe('the strip of a log', () => {
     expect([behind, leader].map((log) => lagOf(log, [behind, leader]))).toEqual([3, 0]);
   });
 
-  it('shows no runs of entries, not even with a negative width, for a log that ends before the window', () => {
+  it('shows no entries for a log that ends before the displayed range', () => {
     expect(stripOf(behind, { start: 500, end: 620 })).toEqual({
       terms: [],
       snapshot: null,

@@ -37,7 +37,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
 
   beforeAll(() => post('/v1/txn', { then: [{ put: KEY, value: 'the value' }] }).then(() => undefined));
 
-  it("shows the cluster's name and health, and shows the past only in views that have a time line", async () => {
+  it("shows the cluster's name and health, and shows the past only in views with a timeline", async () => {
     const socket = live.page.waitForEvent('websocket');
     await live.open();
     expect((await socket).url()).toBe(`${live.url.replace('http', 'ws')}/v1/live`);
@@ -139,7 +139,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     }
   });
 
-  it('keeps its route across reload, back and forward, even under the path prefix of a proxy without WebSockets', async () => {
+  it('keeps its route across reloads and history navigation behind a proxy', async () => {
     const { page, url } = live;
     live.browser.allow(/WebSocket connection/, /ERR_\w+.*\/kv\/v1\//);
     const proxy = createServer((asked, response) => {
@@ -191,7 +191,7 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     await allUp();
   });
 
-  it('logs in with a password, logs out, and logs in with a token while the cluster has no majority', async () => {
+  it('logs in with a password, or with a token if the cluster has no majority', async () => {
     const { page } = live;
     await post('/v1/users', { name: 'ada', password: PASSWORD, roles: ['root'] });
     const { token = '' } = await post('/v1/tokens', { user: 'ada' });

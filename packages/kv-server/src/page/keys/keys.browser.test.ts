@@ -53,7 +53,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await value().waitFor();
   };
 
-  it('writes, changes, compares, restores and deletes a key, even if it contains special characters', async () => {
+  it('manages a key that contains special characters, from creation to deletion', async () => {
     const { page } = live;
     const key = `app/${HOSTILE}`;
     await until('the feature level of transactions', () =>
@@ -94,7 +94,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     expect(await page.evaluate('window.pwned')).toBeUndefined();
   });
 
-  it("changes only the typed part of a value when saving, however unusual the key is, and keeps the key's lease", async () => {
+  it('changes only the edited part of a value when saving', async () => {
     const { lease } = await post<{ lease: number }>('/v1/leases', { ttlMs: 600_000 });
     const cases = [
       ['..', /^\.\.$/, 'one\r\ntwo\r\n'],
@@ -165,7 +165,7 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await go('flat=1');
   });
 
-  it('searches, counts and pages through keys, follows their changes, and has a URL for each state', async () => {
+  it('lets the user browse keys, with a URL for each state', async () => {
     const { page } = live;
     await transact(...Array.from({ length: 120 }, (_, at) => put(`shop/${100 + at}`, 'abc')));
     await page.getByRole('heading', { name: 'Keys', level: 2 }).click();

@@ -95,7 +95,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     }));
   }
 
-  it('restores to a three-node cluster that answers like etcd, even after a second restore', async () => {
+  it('is restored as a three-node cluster that gives the same answers as etcd', async () => {
     const random = new SeededRandom(40);
     const leases = [await grant(), await grant('7'), await grant('-7'), await grant(String(2n ** 63n - 1n))];
     const compacted = await changeKeys(random, leases);
@@ -150,7 +150,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     expect(await again.put('new', '')).toBeGreaterThan(floor);
   });
 
-  it("keeps the order of an election's candidates when it is restored from the database of a stopped etcd", async () => {
+  it("keeps the order of an election's candidates when the file is the database of a stopped etcd", async () => {
     const [leader, second, third] = [await grant(), await grant('9'), await grant('8')];
     for (const lease of [leader, second, third])
       await etcd.put(`chief/${BigInt(lease).toString(16)}`, lease, lease);
@@ -170,7 +170,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     }
   });
 
-  it('is refused if a value is too large, and is restored without history once that value is deleted', async () => {
+  it('is refused if it contains a value that is too large', async () => {
     await etcd.put('huge', 'x'.repeat(4_200_000));
     await expect(restore(await save(etcdUrl), 'n1')).rejects.toThrow(/cannot be restored[^]*"huge"/);
     await etcd.call('kv/deleterange', { key: base64('huge') });

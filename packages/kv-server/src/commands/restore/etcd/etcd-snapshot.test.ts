@@ -132,7 +132,7 @@ it('a restore lets the event loop answer probes while it reads and checks keys',
   expect(pauses.mock.calls.length).toBeGreaterThan(3 * 122);
 });
 
-it('a restore accepts a database without a hash only if it is asked to, and then warns', async () => {
+it('a restore accepts a database without a hash only with --skip-hash-check', async () => {
   await expect(load(DATABASE, false)).rejects.toThrow('--skip-hash-check');
   expect((await load(DATABASE)).warnings).toEqual([expect.stringContaining('no SHA-256')]);
 });
