@@ -163,7 +163,7 @@ describe('porcupine check', () => {
       ['check', 'a', '--model', 'kv'],
       "cannot read a: ENOENT: no such file or directory, open 'a'",
     ],
-  ])('exits with 254 for %s', async (_name, args, message) => {
+  ])('exits with 254 for a usage error: %s', async (_name, args, message) => {
     const { code, out, err } = await run(args);
     expect({ code, out }).toEqual({ code: 254, out: '' });
     expect(err).toContain(`porcupine: ${message}`);
@@ -371,7 +371,7 @@ describe('the command', () => {
   });
 
   it.each(['1', '2'])(
-    'reports an exception as a fault of the model, and names the operation (workers: %s)',
+    'blames the model for an exception, and names the operation (workers: %s)',
     async (workers) => {
       const model = file('broken.mjs', BROKEN);
       const history = file('history.jsonl', VALID.join('\n'));

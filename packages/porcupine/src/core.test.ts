@@ -36,7 +36,7 @@ describe('the core', () => {
     expect(names.filter((name) => /^(?:cli|parallel)/.test(name))).toEqual([]);
   });
 
-  it('is checked by a scan that works: the scan finds the Node.js imports of the parallel checker', () => {
+  it('is checked by an import scan that does detect the Node.js imports of the parallel checker', () => {
     const threads = walk(fileURLToPath(new URL('./parallel/index.ts', import.meta.url)));
     expect([...threads.values()].flat().sort()).toEqual(['node:os', 'node:worker_threads']);
   });

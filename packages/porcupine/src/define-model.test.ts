@@ -21,7 +21,7 @@ describe('defineModel', () => {
   it.each([
     ['this release', async () => (vi.resetModules(), (await import('./model.ts')).ILLEGAL)],
     ['release 0.1.0', () => Promise.resolve(Symbol('illegal'))],
-  ])('recognizes ILLEGAL from another copy of the package that is from %s', async (_, load) => {
+  ])('recognizes ILLEGAL from another copy of the package (%s)', async (_, load) => {
     const illegal: unknown = await load();
     const model: Model<number, null, number> = {
       name: 'never',

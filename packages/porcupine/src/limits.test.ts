@@ -239,7 +239,7 @@ describe('invalid arguments and models', () => {
     ['no time of the call', [{ ...one, call: NaN }]],
     ['no time of the return', [{ ...one, return: NaN }]],
     ['a call that never happens', [{ ...one, call: Infinity, return: Infinity }]],
-  ])('%s are refused', (_name, operations) => {
+  ])('invalid operations are refused: %s', (_name, operations) => {
     expect(() => check(operations, register)).toThrow(ArgumentError);
   });
 

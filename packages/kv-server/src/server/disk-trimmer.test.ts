@@ -40,13 +40,13 @@ it.each([
   ['a queue that soon fills again', 9, [400, 0, 400, 0, 400, 0]],
   ['a small queue', 60, [30, 0, 30, 0]],
   ['a store that keeps more than half', 60, [400, 210]],
-])('the disk trimmer does not trim %s', async (_, seconds, sizes) => {
+])('the disk trimmer does not trim in this case: %s', async (_, seconds, sizes) => {
   const { hold, trimStorage } = setUp();
   for (const size of sizes) await hold(seconds, size);
   expect(trimStorage).not.toHaveBeenCalled();
 });
 
-it('the disk trimmer reports a failure, and retries at growing intervals until the node stops', async () => {
+it('the disk trimmer retries a failed trim at growing intervals until the node stops', async () => {
   const { hold, trimmer, trimStorage } = setUp();
   trimStorage.mockResolvedValue(false).mockRejectedValueOnce(new Error('no descriptors'));
   await hold(1, 400);

@@ -23,7 +23,7 @@ it.each([
   { workMs: Infinity, stallsAt: 0, refusesAt: 1_500 },
   { workMs: Infinity, stallsAt: 3_000, refusesAt: 4_500 },
 ])(
-  'a stopping server starts to refuse requests once its open work has finished, stalled or run out of time: %j',
+  'a stopping server refuses requests only once it has stopped waiting for its open work: %j',
   async ({ workMs, stallsAt = Infinity, refusesAt }) => {
     const clock = new VirtualClock();
     let refusedAt = NaN;

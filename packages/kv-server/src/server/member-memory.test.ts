@@ -59,7 +59,7 @@ describe('the limits of a cluster', () => {
     expect(fit({ others: [large], current: within(small) })).toEqual(within(large));
   });
 
-  it('may fall, but do not rise, while the leader has had no contact with some member', () => {
+  it('may fall but not rise while the leader has not heard from every member', () => {
     const others = [undefined];
     expect(fit({ others, current: within(small) })).toEqual(within(small));
     expect(fit({ others, current: within(large), own: small })).toEqual(within(small));
@@ -70,7 +70,7 @@ describe('the limits of a cluster', () => {
     expect(fit({ others: ['many', '', '-1'], current: within(small) })).toEqual(within(large));
   });
 
-  it('use an explicitly configured quota even while the leader has had no contact with some member', () => {
+  it('use an explicitly configured quota even if the leader has not heard from every member', () => {
     const settings = { ...INITIAL_SETTINGS, quotaBytes: 0 };
     expect(fit({ others: [undefined], current: within(small), own: small, settings }).quotaBytes).toBe(0);
   });
@@ -95,7 +95,7 @@ describe('a member that is too small for the data', () => {
     expect(memoryOf(three).whyTooSmall(small)).toBeNull();
   });
 
-  it('has clearly less memory than the current members: a node of about their size is admitted even if the store is full', () => {
+  it('is never a node with about as much memory as the current members, even if the store is full', () => {
     const full = memoryOf({ own: small, others: [small, small], current: within(small), usedMebibytes: 83 });
     expect(full.whyTooSmall(small - 9 * MIB)).toBeNull();
     expect(full.problems).toEqual([]);
@@ -105,7 +105,7 @@ describe('a member that is too small for the data', () => {
     ['a learner', { ...three, others: [large, large, tiny] }, /^n4 has too little/],
     ['a voter', { ...three, others: [large, tiny] }, /^n3 has too little/],
     ['the leader', { ...three, own: tiny }, /^n1 has too little/],
-  ])('does not lower the quota if it is %s, and is reported', (_, cluster, problem) => {
+  ])('is reported, and does not lower the quota (the member is %s)', (_, cluster, problem) => {
     expect(fit(cluster)).toEqual(within(large));
     expect(memoryOf(cluster).problems).toEqual([expect.stringMatching(problem)]);
   });

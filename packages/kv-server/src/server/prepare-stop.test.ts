@@ -7,7 +7,7 @@ import type { KvService } from '../service/kv-service.ts';
 import { settleInVirtualTime } from '../testing/settle-in-virtual-time.ts';
 import { pauseMembers } from './prepare-stop.ts';
 
-it('a leader with a long election timeout holds back its requests until a distant member has paused for the handover', async () => {
+it('a leader with a long election timeout holds back requests while it waits for a distant member to pause for the handover', async () => {
   const clock = new VirtualClock();
   const handoverGate = new HandoverGate(clock);
   let hasPaused = false;

@@ -29,7 +29,7 @@ it('`ready` resolves on each member of a new cluster once that member offers eve
   expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });
 
-it('`ready` resolves even if the feature level cannot rise because members report an older release', async () => {
+it('`ready` resolves even if members on an older release keep the feature level from rising', async () => {
   const network = new MemoryNetwork({ clock: systemClock, random: systemRandom });
   const members = new Map(['n1', 'n2', 'n3'].map((name) => [name, { host: `${name}.invalid`, port: 7500 }]));
   const start = (name: string) =>

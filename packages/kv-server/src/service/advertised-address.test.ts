@@ -20,7 +20,7 @@ describe('the address that a client uses', () => {
     ['127.0.0.1.example:7400', 'http://127.0.0.1:7400', false],
     ['kv.example', 'http://kv.example:7400', false],
   ])(
-    'is %s while the server advertises %s, and counts as the advertised address: %s',
+    'is compared with the advertised address (used: %s, advertised: %s, match: %s)',
     (host, advertised, expected) => {
       expect(isAdvertised(host, advertised)).toBe(expected);
     },

@@ -129,7 +129,7 @@ describe('KvService', () => {
       expect(order).toMatchObject([{ ok: true, answer: { current: { version: 5_001 } } }]);
     });
 
-    it('are refused if the cluster makes no progress at all, even before their body is read', () => {
+    it('are refused without reading their body if the cluster makes no progress at all', () => {
       const { service, node, clock, start } = setUp();
       node.held = true;
       expect(start(put('a', '1'))).toEqual([]);
@@ -245,7 +245,7 @@ describe('KvService', () => {
       expect(replies.map((reply) => reply?.ok === true && reply.answer.revision)).toEqual([1, 1, 2, 3]);
     });
 
-    it('are split into several entries if there are too many, and a malformed request among them is refused at once', () => {
+    it('are split into several entries if there are too many for one', () => {
       const { hand, clock, node, replies } = from([
         Uint8Array.of(17),
         ...Array.from({ length: 1_500 }, (_, at) => encodeCommand(put(`${at}`, '1'))),
@@ -289,7 +289,7 @@ describe('KvService', () => {
     expect(run(put('a', '1'))).toMatchObject({ refusal: { code: expected } });
   });
 
-  it('redirects watches when it has known no leader for a while', () => {
+  it('redirects watches once it has been without a leader for a while', () => {
     const { clock, node, start } = setUp();
     const range = { key: text('a'), end: null };
     const body = encodeWatch({ range, since: 1, waitMs: 10_000, previous: false, only: 'all' });
@@ -313,7 +313,7 @@ describe('KvService', () => {
     expect(start({ op: 'watch', body })).toEqual([]);
   });
 
-  it('refuses a request that is malformed or exceeds the limits before it reaches the log', () => {
+  it('keeps malformed and oversized requests out of the log', () => {
     const { run, node, service } = setUp({ limits: { ...DEFAULT_LIMITS, keyBytes: 3, valueBytes: 3 } });
     const unknown = encodeCommand(put('a', '1'));
     unknown[0] = 99;
@@ -443,7 +443,7 @@ describe('a follower', () => {
     expect(all.run(put('a', '1'))).toMatchObject({ ok: true });
   });
 
-  it('proposes no settings, even if it was preparing to propose them when it lost its leadership', () => {
+  it('does not propose the settings that it was preparing while it was the leader', () => {
     const all = setUp();
     const { node, clock, machine } = all;
     const own = { ...INITIAL_SETTINGS, valueBytes: 77 };

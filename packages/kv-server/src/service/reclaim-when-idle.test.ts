@@ -6,7 +6,7 @@ import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';
 import { reclaimWhenIdle } from './reclaim-when-idle.ts';
 
-it('after a write, the server reclaims memory every second while there is garbage, and stops when there is none', () => {
+it('after a write, the server reclaims memory every second until no garbage is left', () => {
   const [clock, machine] = [new VirtualClock(), new KvStateMachine()];
   const node = new FakeNode(machine, clock);
   const reclaim = vi.spyOn(machine.store, 'reclaim');

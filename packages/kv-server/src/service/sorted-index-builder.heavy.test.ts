@@ -102,7 +102,7 @@ describe('SortedIndexBuilder', () => {
     expect(restored.hash()).toBe(leader.hash());
   });
 
-  it('does not hold back a transaction when there is no leader, so that the transaction is refused at once', () => {
+  it('lets a transaction be refused at once if there is no leader', () => {
     const { clock, node, ask } = setUp();
     node.role = 'follower';
     node.emit({ type: 'role', role: 'follower', leader: null, term: node.status().term });
@@ -150,7 +150,7 @@ describe('work on many keys', () => {
     expect(replies.filter((reply) => reply.ok && reply.answer.succeeded)).toHaveLength(30);
   });
 
-  it('enters the log gradually, is refused at once if too much is queued, and does not block other writes', () => {
+  it('enters the log gradually, so that it does not block other writes', () => {
     const { clock, node, service, ask } = setUp();
     ask('txn');
     clock.runDeferred();

@@ -47,7 +47,7 @@ describe('a test cluster', () => {
     expect([(await fetch(url)).status, (await fetch(url, { headers })).status]).toEqual([401, 200]);
   });
 
-  it('closes its clients when it is closed, even during a restart, and refuses further use', async () => {
+  it('closes its clients when it is closed, even during a restart', async () => {
     const cluster = await startTestCluster({ client });
     const further = await cluster.connect();
     await cluster.stopLeader();

@@ -6,7 +6,7 @@ import { startTestCluster } from './index.ts';
 
 const client = { timeoutMs: 60_000 };
 
-it('a test cluster survives the stop of its leader, and restarts nodes with their data at their addresses', async () => {
+it('a test cluster survives stopping its leader, and restarts nodes with the same data and addresses', async () => {
   await using cluster = await startTestCluster({ nodes: 3, client });
   await using application = await connect({ endpoints: cluster.endpoints, ...client });
   await application.put('a', '1');

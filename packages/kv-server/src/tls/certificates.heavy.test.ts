@@ -171,7 +171,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.trouble).toMatch(/ca.crl is empty/);
   });
 
-  it('cause a warning at startup if they are defective, and can still be renewed', async () => {
+  it('can still be renewed if they were defective at startup', async () => {
     const { certificates, warnings, change } = await open('peers', { ...files, ca: pem(stranger) });
     expect(warnings).toEqual([
       expect.stringMatching(/^connections of peers will fail: no authority in ca.crt/),
@@ -183,7 +183,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(certificates.trouble).toBeNull();
   });
 
-  it('expire with the earliest expiry in their chain, regardless of an old authority that is being replaced', async () => {
+  it('expire when the first certificate in their chain does, ignoring an old authority outside the chain', async () => {
     const { certificates } = await open('peers', {
       ...files,
       ca: pem(issue('old', AUTHORITY, null, 1), root),
@@ -192,7 +192,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(Math.round((certificates.expiry.endsAt - Date.now()) / DAY_MS)).toBe(100);
   });
 
-  it('work with only the intermediate authority in ca.crt, and then do not trust other intermediates of the same root', async () => {
+  it('trust only one intermediate authority if ca.crt contains it instead of the root', async () => {
     const { certificates, warnings } = await open('peers', { ...files, ca: pem(middle) });
     const ask = await serve(certificates);
     const sibling = issue('sibling', AUTHORITY, root);
@@ -210,7 +210,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     ['of the root and the intermediate', () => ({ crl: revoke(root) + revoke(middle, gone) })],
     ['of an intermediate without its root', () => ({ crl: revoke(middle, gone), ca: pem(middle) })],
   ])(
-    'refuse only the revoked client, and end its connection, given a revocation list %s',
+    'lock out only the revoked client, given a revocation list %s',
     async (_, changed) => {
       const { certificates, warnings, change } = await open('clients', files);
       const ask = await serve(certificates);
@@ -223,7 +223,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     },
   );
 
-  it('do not authenticate the clients of an intermediate authority that is revoked, or whose revocation list has expired', async () => {
+  it('do not authenticate clients if their intermediate authority is revoked or its revocation list has expired', async () => {
     const second = issue('second', AUTHORITY, root);
     const { certificates, clock } = await open('clients', { ...files, crl: revoke(root, second) });
     const ask = await serve(certificates, false);
@@ -267,7 +267,7 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     expect(warnings).toEqual([expect.stringMatching(/no authority .* has issued a list/)]);
   });
 
-  it('accept a revocation list in DER from the authority that `certs` makes, and treat an empty ca.crt as absent', async () => {
+  it('accept a revocation list in DER format from an authority created by `certs`', async () => {
     const validity = { from: Date.now(), to: Date.now() + DAY_MS };
     const authority = createAuthority('ours', validity);
     const [server, client] = [['127.0.0.1'], []].map((hosts) =>

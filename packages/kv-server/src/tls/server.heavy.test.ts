@@ -88,7 +88,7 @@ describe('a server with TLS', () => {
     expect(await put(server.clientUrl, { cert, key })).toBe(200);
   });
 
-  it.skipIf(!hasOpenssl)('refuses a client of a revoked authority that resumes its TLS session', async () => {
+  it.skipIf(!hasOpenssl)('refuses to resume the TLS session of a client whose authority is revoked', async () => {
     const root = issue('root', AUTHORITY, null);
     const intermediate = issue('intermediate', AUTHORITY, root);
     const { certificate, key } = issue('alice', CLIENT, intermediate);

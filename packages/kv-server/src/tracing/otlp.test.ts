@@ -21,7 +21,7 @@ it.each([
   ['/otlp/', '/otlp/v1/traces'],
   ['/v1/traces', '/v1/traces'],
   ['/otlp?token=a', '/otlp/v1/traces?token=a'],
-])('the exporter sends spans for the path "%s" in --trace-url to %s', async (given, expected) => {
+])('the exporter turns the --trace-url path "%s" into the endpoint %s', async (given, expected) => {
   const fetched = vi.spyOn(globalThis, 'fetch').mockResolvedValue(new Response('{}'));
   await send(`http://127.0.0.1:4318${given}`);
   expect((fetched.mock.calls[0]?.[0] as URL).href).toBe(`http://127.0.0.1:4318${expected}`);

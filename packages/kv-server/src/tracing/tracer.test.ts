@@ -68,7 +68,7 @@ function setUp(ratio: number) {
   return { ask, spans, entries, collector, warnings, machine, tracer, clock };
 }
 
-it("the tracer records a request as a child of the client's span, and passes its trace context to the replicas through the log", async () => {
+it("the tracer continues the client's trace, and passes it to the replicas through the log", async () => {
   const { ask, spans, entries, machine } = setUp(0);
   expect(ask()).toMatchObject([{ ok: true }, { ok: true }]);
   expect(machine.revision).toBe(2);

@@ -19,7 +19,7 @@ function limitOf(...system: Parameters<typeof filesOf>): number | undefined {
   return new Cgroups(filesOf(...system), 4_096).readLimit();
 }
 
-it('Cgroups finds the limit of a slice above the service, in cgroups version 2', () => {
+it("Cgroups finds the limit of a service's parent slice, in cgroups version 2", () => {
   const files = { 'db.slice/memory.max': '512\n', 'db.slice/kv.service/memory.max': 'max\n' };
   expect(limitOf('0::/db.slice/kv.service\n', V2, '/', files)).toBe(512);
   expect(
@@ -28,7 +28,7 @@ it('Cgroups finds the limit of a slice above the service, in cgroups version 2',
   expect(limitOf('0::/other.slice\n', V2, '/', files)).toBe(Infinity);
 });
 
-it('Cgroups finds the limit of a task above the cgroup that a container has mounted, in cgroups version 1', () => {
+it('Cgroups finds the limit that a container inherits from its parent task, in cgroups version 1', () => {
   const files = {
     'memory/memory.limit_in_bytes': NONE_OF_V1,
     'memory/memory.stat': 'rss 1\nhierarchical_memory_limit 512\n',
@@ -52,7 +52,7 @@ it('Cgroups reports no limit if no cgroup is mounted', () => {
   expect(new Cgroups(() => '', 4_096).readLimit()).toBeUndefined();
 });
 
-it('Cgroups counts the memory of sockets and of the other services in a slice, but not the page cache, in version 2', () => {
+it('Cgroups counts the memory use of a whole slice, without the page cache, in version 2', () => {
   const read = filesOf('0::/db.slice/kv.service\n', V2, '/', {
     'db.slice/memory.max': '512\n',
     'db.slice/memory.stat': 'anon 300\nfile 150\nsock 60\nshmem 2\nanon_thp 100\n',
@@ -75,7 +75,7 @@ it.each([
   [1, '4:memory:/\n', V1, 'memory/memory.limit_in_bytes', NONE_OF_V1],
   [2, '0::/\n', V2, 'memory.max', 'max\n'],
 ])(
-  'Cgroups follows changes of a limit in version %i, and keeps the last limit while the file cannot be read',
+  'Cgroups follows changes of the limit, and keeps the last value if the file is unreadable (version %i)',
   (_, memberships, mount, file, none) => {
     const files = { [file]: none, 'memory.stat': 'anon 100\n', 'memory/memory.stat': 'total_rss 100\n' };
     const cgroups = new Cgroups(filesOf(memberships, mount, '/', files), 4_096);

@@ -36,7 +36,7 @@ it.each([
   ['at once', (done: () => void) => done()],
   ['later', (done: () => void) => void setImmediate(done)],
 ])(
-  'writeInSlices passes on all bytes in order and in slices, if the socket accepts them %s',
+  'writeInSlices writes all bytes in order and in slices (the socket accepts them %s)',
   async (_, later) => {
     const { stream, writes, progress } = setUp(later);
     const chunks = [randomBytes(350), 'short', '', 'ü€'.repeat(90), randomBytes(100), randomBytes(1)];

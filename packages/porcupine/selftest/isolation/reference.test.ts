@@ -52,7 +52,7 @@ const TEXTBOOK: readonly (readonly [string, string, readonly IsolationLevel[]])[
 ];
 
 describe.each(TRANSACTION_MODELS)('exhaustive search of %s', (model) => {
-  it.each(TEXTBOOK)('finds the strongest levels that allow %s', (_name, text, strongest) => {
+  it.each(TEXTBOOK)('finds the strongest levels that allow a textbook history: %s', (_name, text, strongest) => {
     const transactions = transactionsOf(text);
     const reference = new Reference({ model, transactions, detail: 'invocations', hasCommitOrder: false });
     expect(strongestOf([...reference.levels()])).toEqual(strongest);

@@ -61,7 +61,7 @@ describe('inferOutcomes', () => {
     expect(infer([read(1, null, 1, 2), write(2, 1, 7, 3, Infinity)]).get(2)).toBe('undetermined');
   });
 
-  it('infers that two equal writes were both applied if both are needed, but infers nothing if either would be enough', () => {
+  it('infers that two equal writes were applied only if the reads require both', () => {
     const operations = [
       write(1, 1, 7, 1, Infinity),
       write(2, 2, 7, 1, Infinity),

@@ -11,7 +11,7 @@ import { truncate } from './truncate.ts';
 const shape = { keys: 1, processes: 4, operations: 9, values: 3, crashes: 0.15, lies: 0.3 };
 
 describe('the longest linearizable prefix', () => {
-  it('is legal in the reported order, and stops being linearizable with the next return', () => {
+  it('is legal in the reported order, and is no longer linearizable if extended to the next completion', () => {
     let seen = 0;
     for (let seed = 1; seed <= share(2_000); seed++) {
       const functions = ['read', 'write', 'append', 'cas'] as const;

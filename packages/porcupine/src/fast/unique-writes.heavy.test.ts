@@ -75,7 +75,7 @@ describe('the fast path for unique writes', () => {
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
     ['a number that is none', [write(1, NaN)]],
-  ])('leaves the history to the search: %s', (_name, operations) => {
+  ])('falls back to the search: %s', (_name, operations) => {
     expect(finish(uniqueWrites.decide(operations))).toBeUndefined();
     expect(check(operations, register).partitions[0]?.method).toBe('search');
   });

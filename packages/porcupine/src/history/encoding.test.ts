@@ -30,7 +30,7 @@ describe('the bytes of a history', () => {
     ['UTF-16, big end first, with a mark', be(`\ufeff${TEXT}`)],
     ['gzip', gzipSync(TEXT)],
     ['gzip of UTF-16', gzipSync(le(`\ufeff${TEXT}`))],
-  ])('may be %s', async (_name, bytes) => {
+  ])('are decoded from this encoding: %s', async (_name, bytes) => {
     for (const size of [1, 5, 1_000]) expect(await read(bytes, size)).toEqual(['für']);
   });
 
@@ -39,7 +39,7 @@ describe('the bytes of a history', () => {
     expect(await read(Buffer.concat([gzipSync(TEXT), gzipSync(other)]), 7)).toEqual(['für', 'für']);
   });
 
-  it('are refused at the first byte that is not UTF-8, with a hint about the option encoding', async () => {
+  it('are refused at the first byte that is not UTF-8, with a hint about the "encoding" option', async () => {
     const bytes = Buffer.from(TEXT, 'latin1');
     for (const size of [1, 1_000]) {
       await expect(read(bytes, size)).rejects.toThrow(

@@ -70,7 +70,7 @@ function tell({ operations, failed, nemesis }: History<unknown, unknown>): strin
 }
 
 describe("the logs of Porcupine's key-value labs", () => {
-  it('are read with the empty string as an absent key', () => {
+  it('use the empty string to mean that a key is absent', () => {
     expect(tell(parseHistory(LABS, kv))).toEqual([
       '0 did {"f":"write","key":"0","value":"a"} -> null',
       '1 did {"f":"append","key":"0","value":"b \\" }"} -> null',
@@ -92,7 +92,7 @@ describe("the logs of Porcupine's key-value labs", () => {
 });
 
 describe("Jepsen's logs of etcd", () => {
-  it('treat a failed compare-and-set as refused, and are read without the lines that are not operations', () => {
+  it('are read as operations, with a failed compare-and-set counted as refused', () => {
     expect(tell(parseHistory(LOG, register))).toEqual([
       '0 did {"f":"read","key":null} -> null',
       '1 did {"f":"cas","key":null,"expected":3,"value":4} -> false',
@@ -139,7 +139,7 @@ describe("Jepsen's EDN", () => {
     expect(tell(parseHistory(EDN.replaceAll('\n', end), register))).toEqual(expected);
   });
 
-  it('has its keys extracted from [key value] tuples, even if a failure does not repeat the tuple', () => {
+  it('may give keys as [key value] tuples, even if a completion omits the tuple', () => {
     const text = `[{:process 0 :type :invoke :f :read :value ["a" nil]}
       {:process 1 :type :invoke :f :cas :value [7 [1 2]]}
       {:process 0 :type :ok :f :read :value ["a" 5]}
@@ -157,7 +157,7 @@ describe("Jepsen's EDN", () => {
     );
   });
 
-  it('does not have the two arguments of a compare-and-set mistaken for a key and a value', () => {
+  it('treats the pair in a compare-and-set as its two arguments, not as a key and a value', () => {
     const text = '{:process 0 :type :invoke :f :cas :value [1 2]}';
     expect(tell(parseHistory(text, register))).toEqual([
       '0 did? {"f":"cas","key":null,"expected":1,"value":2} -> undefined',
@@ -295,7 +295,7 @@ describe('reading a history in any format', () => {
     expect(() => parseHistory(text, kv)).toThrow(found);
   });
 
-  it('finishes detecting the format quickly, even if the start of the text is crafted to be slow', () => {
+  it('detects the format quickly, even for a text that is crafted to slow down the detection', () => {
     expect(() => parseHistory('#'.repeat(60_000), kv)).toThrow(expect.objectContaining({ column: 60_001 }));
   });
 

@@ -59,7 +59,7 @@ describe('parseHistory', () => {
     ]);
   });
 
-  it('uses positions if there is no index, and accepts blank lines, CRLF and a byte order mark', () => {
+  it('numbers events by position if they have no index, and tolerates blank lines', () => {
     const text = `\ufeff${JSON.stringify(invoke({}))}\r\n\r\n  \n${JSON.stringify(ok({ value: null }))}\r\n`;
     expect(parseHistory(text, kv).operations).toMatchObject([{ id: 0, call: 0, return: 1, output: null }]);
   });
@@ -266,7 +266,7 @@ describe('a malformed history', () => {
     });
   }
 
-  it("is reported with the event's position as the line, and without a column, if the events are objects", () => {
+  it("is reported with the event's position as the line number if the events are objects", () => {
     const error = catchError(() => readHistory([invoke({}), ok({ value: 1 }), 'no event'], kv));
     expect(error).toMatchObject({ code: 'INVALID_EVENT', line: 3 });
     expect(error).not.toHaveProperty('column');

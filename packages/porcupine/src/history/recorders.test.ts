@@ -60,7 +60,7 @@ describe('JSON as recorders write it', () => {
     expect(parseHistory(text, register).operations).toHaveLength(2);
   });
 
-  it('may repeat the arguments of a compare-and-set as its result, but may not give any other pair', () => {
+  it('may give a pair as the result of a compare-and-set only if the pair repeats the arguments', () => {
     const text = (answer: unknown, more?: Fields) =>
       lines(
         event(0, 'invoke', 'write', 1),
@@ -94,7 +94,7 @@ describe('JSON as recorders write it', () => {
     );
   });
 
-  it('may have numbers that are too large in fields that do not affect the verdict', () => {
+  it('may have oversized numbers in fields that do not affect the verdict', () => {
     const large = (type: string) =>
       `${lines(event(0, 'invoke', 'write', 1))}\n{"process":0,"type":"${type}","f":"write","value":9007199254740993}`;
     expect(parseHistory(large('info'), register).operations).toHaveLength(1);
@@ -118,7 +118,7 @@ describe('event times that contradict the order of the lines', () => {
     expect(verdictOf(text)).toBe('valid');
   });
 
-  it('are refused in a concatenated file, unless the "order" option chooses between lines and times', () => {
+  it('are refused in a concatenated file, unless the "order" option says which order to trust', () => {
     const text = lines(
       timed(0, 'invoke', 'write', 1, 100),
       timed(0, 'ok', 'write', 1, 200),
@@ -150,7 +150,7 @@ describe('a history from Jepsen', () => {
   const edn = (text: string) =>
     text.replace(/\( (\d+) (\w+) (\w+)/g, '{:process $1 :type :$2 :f :$3').replaceAll(' )', '}');
 
-  it('has one value discarded for each #_', () => {
+  it('may use #_ to discard the next value, even several times in a row', () => {
     const lost = '( 0 invoke write :value 1 ) ( 0 ok write :value 1 )';
     const rest = '( 0 invoke read ) ( 0 ok read :value 1 )';
     for (const discard of ['#_#_', '#_ #_ ', '#_ #_#a.Record', '#_#a.Record #_']) {

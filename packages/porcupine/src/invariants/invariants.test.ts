@@ -36,7 +36,7 @@ describe('checkBank', () => {
     expect(checkBank(reads({ a: 11, b: -1 }), { total: 10, negativeBalances: true }).verdict).toBe('valid');
   });
 
-  it('takes the total from init, and ignores the reads of a process until it has seen all accounts', () => {
+  it('ignores the incomplete reads of a process after init, until that process has seen all accounts', () => {
     const init = ['invoke', 'ok'].map((type) => ({ process: 1, type, f: 'init', value: { a: 4, b: 6 } }));
     expect(checkBank([...init, ...reads({}, { a: 4 }, { a: 5, b: 5 })]).verdict).toBe('valid');
     expect(checkBank([...init, ...reads({ a: 5, b: 5 }, {})]).verdict).toBe('invalid');

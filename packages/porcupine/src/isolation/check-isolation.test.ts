@@ -138,7 +138,7 @@ describe('the result', () => {
     ['strict-serializable', 'no-invocations'],
     ['causal', 'no-processes'],
     ['serializable', undefined],
-  ] as const)('for a history with only completions, checked at %s, has the reason %s', (level, reason) => {
+  ] as const)('says why a history with only completions cannot be checked (level: %s, reason: %s)', (level, reason) => {
     const events = [[['append', 1, 1]], [['r', 1, [1]]]].map((value) => ({ type: 'ok', value }));
     const result = checkIsolation(readTransactions(events, { model: 'list-append' }), level);
     expect([result.verdict, result.reason]).toEqual([reason === undefined ? 'valid' : 'unknown', reason]);
@@ -174,7 +174,7 @@ describe('the list of mistakes in the test', () => {
     ['lock wait timeout', []],
     ['serialization failure', []],
   ])(
-    'decides from the error "%s" whether a failed write that was read suggests a misrecorded timeout',
+    'uses the error text to decide whether a timeout was wrongly recorded as a failure: "%s"',
     (error, mistakes) => {
       const events = [
         { type: 'fail', value: [['append', 1, 1]], error },

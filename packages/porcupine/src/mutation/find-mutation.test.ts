@@ -105,7 +105,7 @@ describe('a step that mutates its state', () => {
     it(`is detected if the state is ${name}`, () => expectWarning(make(fresh)));
     it(`is detected if the state is ${name} and the model has no equal`, () =>
       expectWarning(withoutEqual(make(fresh))));
-    it(`is detected if the state is ${name} that all calls of init share`, () => expectWarning(make(shared)));
+    it(`is detected if the state is ${name} and init always returns the same instance`, () => expectWarning(make(shared)));
   }
 
   it('is detected if the mutation is in a private field', () => {
@@ -213,7 +213,7 @@ describe('a correct model', () => {
   } as Record<string, Flag>;
 
   for (const [name, model] of Object.entries(models))
-    it(`with ${name} gives the verdict invalid for a stale read, without a warning`, () => {
+    it(`reports a stale read without a mutation warning: ${name}`, () => {
       const [partition] = check(STALE, model).partitions;
       expect(partition).toMatchObject({ verdict: 'invalid', explanation: { operations: [1, 2] } });
       expect(JSON.stringify(partition)).not.toMatch(WARNING);

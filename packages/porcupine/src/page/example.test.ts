@@ -36,7 +36,7 @@ it('describeStep makes different keys and values look different', () => {
   expect(describeStep(['r', 'x', upTo(100)], { isOk: true, length: 2 })).toBe('read x → [1, 2]');
 });
 
-it('an example shows those steps of a long transaction that its edges involve, and counts the other steps', () => {
+it('an example shows only those steps of a long transaction that are involved in the cycle', () => {
   const noise = upTo(200).map((i): TransactionStep => ['w', i, 0]);
   const cycle = [
     { from: 0, to: 1, type: 'rw', key: 'x', sentence: '' },
@@ -61,7 +61,7 @@ it('an example shows those steps of a long transaction that its edges involve, a
   expect(short?.steps.map(({ kind }) => kind)).toEqual(['key', 'key', 'other']);
 });
 
-it('an example shows the elements at which long lists differ, and the elements that its transactions wrote', () => {
+it('an example keeps the relevant elements when it shortens long lists', () => {
   const steps: TransactionStep[][] = [
     [['r', 'x', upTo(100)]],
     [['r', 'x', upTo(100).with(49, 0)]],

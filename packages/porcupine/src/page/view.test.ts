@@ -14,7 +14,7 @@ function viewOf(whole = WHOLE): View {
 describe('View', () => {
   const places = [-1e12, -1e8, -1, 0, 1, 19_999, 1e9, 74e9, 75e9, 1e12];
   it.each(places.flatMap((a) => places.map((b) => [Math.min(a, b), Math.max(a, b)] as const)))(
-    'stays within the whole axis when asked to show %d to %d',
+    'stays within the bounds of the axis when asked to show %d to %d',
     (from, to) => {
       const shown = viewOf().fit({ from, to });
       expect(shown.from).toBeGreaterThanOrEqual(WHOLE.from);

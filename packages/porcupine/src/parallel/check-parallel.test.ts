@@ -69,7 +69,7 @@ describe('checkParallel', () => {
     }
   });
 
-  it('checks a partition again with all the memory if its share was too small', async () => {
+  it("checks a partition again with the whole memory limit if its thread's share was too small", async () => {
     const hard = [...Array(7).keys(), -1];
     const operations = [...overlapping('hard', hard), ...overlapping('easy', [1, 2], 100)];
     const options = {

@@ -11,7 +11,7 @@ it('the isolation picture includes all transactions of a short history, and the 
   expect([times, annotations]).toEqual([null, []]);
 });
 
-it('the isolation picture of a long history keeps both ends and the surroundings of anomalies, and counts the omitted transactions', () => {
+it('the isolation picture shortens a long history to its two ends and the transactions around anomalies', () => {
   const events = [...filler(11_000, 'before'), ...ring(2), ...filler(11_000, 'after')];
   const { operations, annotations } = encodeIsolationPicture(...checked(events));
   expect(operations.count).toBeLessThanOrEqual(20_000);
@@ -21,7 +21,7 @@ it('the isolation picture of a long history keeps both ends and the surroundings
   expect(left[0]! + left[1]! + operations.count).toBe(22_002);
 });
 
-it('the isolation picture shows transactions without processes or invocations, and processes with non-numeric names', () => {
+it('the isolation picture shows transactions whose process is missing or has a non-numeric name', () => {
   const bare = { type: 'ok', value: [['r', 'x', []]] };
   const without = encodeIsolationPicture(...checked([bare, bare]));
   expect(without.operations).toMatchObject({ call: [0, 1], return: [0.5, 1.5], process: [0, 0] });

@@ -23,7 +23,7 @@ describe('the data of a picture', () => {
     expect(columns.types.filter(({ readOnly }) => readOnly).map(({ name }) => name)).toEqual(['read']);
   });
 
-  it('has the states that the order of a valid history passes through', () => {
+  it('includes each state along the linearization of a valid history', () => {
     const { operations, result } = sample();
     expect(result.verdict).toBe('valid');
     const { partitions, states, operations: columns } = encodePicture(operations, result, { model: kv });
@@ -40,7 +40,7 @@ describe('the data of a picture', () => {
     expect(partitions[0]!.violation).toBeNull();
   });
 
-  it('has the longest linearizable prefix of an invalid history, the blocked operations, and the nearly legal orders', () => {
+  it('includes the violation of an invalid history, and the orders that come closest to being legal', () => {
     const { partitions, operations: columns } = encodePicture(staleRead, check(staleRead, kv), { model: kv });
     const [{ violation, orders }] = partitions as [(typeof partitions)[number]];
     const ids = (numbers: readonly number[]) => numbers.map((number) => columns.id[number]);

@@ -50,7 +50,7 @@ describe('createChecker', () => {
     expect(checker.finish().verdict).toBe('valid');
   });
 
-  it('lets two operations of unknown outcome take effect one after the other if a read came between them', () => {
+  it('lets two writes of unknown outcome both take effect, with a read between them', () => {
     const checker = createChecker(kv);
     for (const value of [1, 2])
       feed(checker, event(value, 'invoke', 'put', value), event(value, 'info', 'put'));

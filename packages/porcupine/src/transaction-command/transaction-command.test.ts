@@ -34,7 +34,7 @@ describe('porcupine check with transactions', () => {
     ['a stale read', '[:r 1 0]', 1, /read 0 from key 1, which T0 overwrote with 1/],
     ['a key that is missing', '[:r 2 nil]', 1, /read nothing from key 2, but every key starts at 0/],
     ['a write of the initial value', '[:w 2 0]', 254, /no write of the initial value/],
-  ])('checks registers against the starting value from --initial: %s', async (_name, second, code, text) => {
+  ])('starts registers at the value of --initial: %s', async (_name, second, code, text) => {
     const result = await check('--model rw-register --initial 0', history('[:r 1 0] [:w 1 1]', second));
     expect([result.code, result.out + result.err]).toEqual([code, expect.stringMatching(text)]);
   });
@@ -45,7 +45,7 @@ describe('porcupine check with transactions', () => {
     expect(out).toMatch(/allowed by snapshot-isolation:[^]*write skew/);
   });
 
-  it('checks single operations for linearizability, and any other history for strict serializability', async () => {
+  it('checks linearizability for a history of single operations, and strict serializability otherwise', async () => {
     const single = history('[:append 1 1]', '[:append 1 1]', '[:r 1 [1 1]]');
     expect((await check('--model list-append', single)).out).toMatch(/^valid: 3 operations/);
     const late = history('[:append 1 1]', '[:r 1 [1]] [:r 2 nil]');

@@ -116,7 +116,7 @@ class Cluster {
   }
 }
 
-it('every member reports once which member has diverged and since when, and reports when all agree again', async () => {
+it('every member reports a divergence once, and reports when all members agree again', async () => {
   const cluster = new Cluster();
   await cluster.write(2);
   cluster.at('c').count += 4;
@@ -137,7 +137,7 @@ it('every member reports once which member has diverged and since when, and repo
   expect(cluster.events.map(({ type }) => type)).toEqual(['diverged', 'converged', 'diverged', 'converged']);
 });
 
-it('if no majority agrees, the monitor waits for a member that is down, and then names all the members that it compared', async () => {
+it('if no majority agrees on a digest, the monitor waits for a member that is down before it reports a divergence', async () => {
   const cluster = new Cluster();
   cluster.at('b').isConnected = false;
   cluster.at('c').count++;
@@ -152,7 +152,7 @@ it('if no majority agrees, the monitor waits for a member that is down, and then
   expect([...cluster.at('a').monitor.diverged]).toEqual([['c', { index: 2, agreedAt: 0, isOutvoted: true }]]);
 });
 
-it('the monitor writes and sends nothing while idle, but still checks a member that installed a snapshot', async () => {
+it('the monitor still checks a member that installs a snapshot while the cluster is idle', async () => {
   const cluster = new Cluster();
   await cluster.write(1);
   const { requests } = cluster;
@@ -165,7 +165,7 @@ it('the monitor writes and sends nothing while idle, but still checks a member t
   expect(cluster.at('a').events).toMatchObject([{ members: ['c'], index: 3, agreedAt: 2 }]);
 });
 
-it('the monitor raises no alarm for members that lag or replay the log, and skips old checkpoints during a replay', async () => {
+it('the monitor raises no alarm for members that lag or replay the log', async () => {
   const cluster = new Cluster();
   cluster.at('b').isConnected = false;
   await cluster.run(30_000, true);
@@ -221,7 +221,7 @@ it('the monitor does nothing if its interval is 0', async () => {
   expect([cluster.checkpoints, cluster.requests]).toEqual([0, 0]);
 });
 
-it('the monitor restarts running checksums that cannot be compared, even in an idle cluster, and then goes idle', async () => {
+it("the monitor restarts the members' checksums once if they cannot be compared", async () => {
   const cluster = new Cluster();
   cluster.at('c').capture = () => ({ version: cluster.restarts === 0 ? 'apart' : '1', value: 'wrong' });
   await cluster.write(2);
@@ -230,7 +230,7 @@ it('the monitor restarts running checksums that cannot be compared, even in an i
   expect(cluster.at('a').events).toMatchObject([{ type: 'diverged', members: ['c'] }]);
 });
 
-it('the monitor calls wrapSlow only for the first digest after a restart, or after a slow digest', async () => {
+it('the monitor calls wrapSlow only for a digest that follows a restart or a slow digest', async () => {
   const cluster = new Cluster();
   const [a, b] = [cluster.at('a'), cluster.at('b')];
   b.capture = () => ((b.spentMs += 25), { version: '1', value: String(b.count) });

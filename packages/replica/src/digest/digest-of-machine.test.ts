@@ -37,7 +37,7 @@ it('the default digest avoids the version "level 1", which older releases use fo
   expect(digestOf({ digest: () => 1 }).version).toBe('level 1, own');
 });
 
-it('result checksums need a restart only if members at the same level started their checksums at different indexes', () => {
+it('result checksums need a restart only if members at the same level began them at different indexes', () => {
   const { version } = digestOf({});
   expect(resultsBeginApart([version, version, 'level 1', 'level 2, results since 9'])).toBe(false);
   expect(resultsBeginApart([version, 'level 1, results since 9'])).toBe(true);

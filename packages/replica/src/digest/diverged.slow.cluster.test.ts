@@ -30,7 +30,7 @@ class Counter {
   }
 }
 
-it('with the default options, three replicas whose results are 4, 4 and 8 identify the replica that differs', async () => {
+it('with the default options, three replicas identify the one whose result differs', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
   const replicas = new Map<string, Replica<Counter>>();
   onTestFinished(async () => {
@@ -85,7 +85,7 @@ class Jobs {
   }
 }
 
-it('replicas compare a large, changing state by its values, and still find the member that differs', async () => {
+it('replicas find the diverged member even if the state is large and keeps changing', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-diverged-'));
   const replicas = new Map<string, Replica<Jobs>>();
   onTestFinished(async () => {

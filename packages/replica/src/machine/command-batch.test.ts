@@ -64,7 +64,7 @@ const START: readonly ReplicaEntry[] = [
 ];
 
 describe('a binary state machine', () => {
-  it('gets its commands in one batch, each with its time and level, and gets a retried command only once', () => {
+  it('receives its commands in one batch, without duplicates from retries', () => {
     const machine = new ReplicatedMachine(new Padder());
     const outcomes = machine.apply(
       logOf([...START, command(2, 1, 5, 0), command(2, 2, 7, 0), command(3, 1, 6, 0), command(2, 2, 9, 0)]),
@@ -103,7 +103,7 @@ describe('a binary state machine', () => {
     expect(log).toEqual(logOf(entries));
   });
 
-  it('produces the same outcomes regardless of batch boundaries and snapshot restores, even at the memory limit for answers', async () => {
+  it('produces the same outcomes regardless of batch boundaries and snapshot restores', async () => {
     const random = new SeededRandom(1);
     const next = [0, 0, 1, 1];
     const entries = [...START];

@@ -4,7 +4,7 @@ import { LogClock } from './log-clock.ts';
 
 const DAY = 86_400_000;
 
-it("the log's time follows a member's clock only as far as another member's clock confirms it, and never goes back", () => {
+it("the log's time does not follow a single member's clock that is far ahead, and never goes back", () => {
   const clock = new LogClock();
   const after = (member: number, time: number): number => {
     clock.advance({ member, time, isAlone: false });

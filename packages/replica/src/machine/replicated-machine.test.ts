@@ -58,7 +58,7 @@ class Driver {
 }
 
 describe('a replicated machine', () => {
-  it("gives a binary state machine copies of the data that do not keep a slab of Node's buffer pool alive", () => {
+  it("gives a binary state machine copies of the data outside Node's buffer pool", () => {
     const kept: Uint8Array[] = [];
     const apply = (entries: readonly Entry[]): number[] => entries.map(({ data }) => kept.push(data));
     new Driver({ ...binary, apply }).send(new Uint8Array(100).fill(7));
@@ -98,7 +98,7 @@ describe('a replicated machine', () => {
     expect(() => new Driver(binary).send({})).toThrow('must be a Uint8Array');
   });
 
-  it('reports which command made apply throw, and what apply must return', () => {
+  it('explains the error if apply throws or returns an invalid result', () => {
     const throwing = new Driver({ ...json, apply: (): unknown => JSON.parse('{') });
     expect(() => throwing.send({ add: 1 })).toThrow(/index 2, on the command \{"add":1\}.*return a refusal/);
     expect(() => new Driver({ ...json, apply: () => asynchronous() }).send(1)).toThrow('must be synchronous');
@@ -197,7 +197,7 @@ describe('a replicated machine', () => {
     expect(new Driver({ ...json, level: 2 }).machine.resultsChecksum).toBeNull();
   });
 
-  it('ignores the order of keys in its checksum of results, and also maintains the checksum that earlier releases use', () => {
+  it('ignores the order of keys in its checksum of results, while also keeping the checksum of earlier releases', () => {
     const [one, other] = [
       { a: 1, b: 2, c: undefined },
       { b: 2, a: 1 },
@@ -220,7 +220,7 @@ describe('a replicated machine', () => {
     expect(sinces).toEqual([3, 3, 7]);
   });
 
-  it('keeps a large state unchanged until its snapshot is encoded, but does not wait for the snapshot to be stored', async () => {
+  it('holds back commands while a large snapshot is encoded, but not while it is stored', async () => {
     let now = 0;
     const hold = new StateHold({ ...systemClock, monotonicNow: () => now++ });
     const items = Array.from({ length: 100_000 }, (_, at) => at);
@@ -237,7 +237,7 @@ describe('a replicated machine', () => {
     expect(Buffer.concat(parts).toString().endsWith(expected)).toBe(true);
   });
 
-  it('fails the snapshot if it finds an invalid value late in a large state, and continues to apply commands', async () => {
+  it('keeps applying commands after an invalid value makes a large snapshot fail', async () => {
     const items = [...Array.from({ length: 100_000 }, () => 0), 1];
     const hold = new StateHold(systemClock);
     const driver = new Driver({ ...json, apply: () => items.push(NaN), snapshot: () => items }, hold);

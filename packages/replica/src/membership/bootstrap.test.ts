@@ -120,7 +120,7 @@ describe('nodes without data', () => {
     expect(identities[0]?.founders).toEqual({ a: idOf('a'), b: idOf('b'), c: idOf('c') });
   });
 
-  it('adopt the new cluster from any other founder if the founder that formed it is down', async () => {
+  it('learn of the new cluster from another founder if the node that formed it is down', async () => {
     const here = new FakeNetwork();
     for (const name of ['a', 'b']) here.begin(name, list('a', 'b', 'c'));
     here.begin('c', list('a', 'b', 'c'));
@@ -232,7 +232,7 @@ describe('nodes without data that find each other through one DNS name', () => {
     expect(here.identities.size).toBe(0);
   });
 
-  it('form no cluster after they have met a member, even if its address drops out of DNS', async () => {
+  it('form no cluster once they have met a member of an existing one, even if that member drops out of DNS', async () => {
     const here = new FakeNetwork();
     let names = ['a', 'b', 'c', 'd'];
     here.others.set('d', ({ ask: kind }) =>
@@ -303,7 +303,7 @@ describe('a node without data that finds a cluster', () => {
         }
       : admission;
 
-  it('becomes a founder if its data directory is one of those that the cluster was formed with', async () => {
+  it('becomes a founder if the cluster was formed with its data directory', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('c'), ['a', 'b', 'c']));
     here.begin('c', list('a', 'b', 'c'));
@@ -319,7 +319,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678', since: 7, founders: {} });
   });
 
-  it('keeps waiting, rather than refusing to start, if the only node that answers is joining and knows no members yet', async () => {
+  it('keeps waiting if the only node that answers does not know the members yet', async () => {
     const here = new FakeNetwork();
     const place = { id: 'a..12345678', identity: idOf('cluster'), founders: {}, removed: false };
     here.others.set('a', () => ({ ...(member('', [])({ ask: 'who' }) as object), place, members: null }));
@@ -332,7 +332,7 @@ describe('a node without data that finds a cluster', () => {
     expect(here.identities.get('c')).toMatchObject({ id: 'c..12345678' });
   });
 
-  it('refuses to start if only its own list names it as a member, and says how to join', async () => {
+  it('refuses to start if the cluster does not list it as a member, and says how to join', async () => {
     const here = new FakeNetwork();
     here.others.set('a', member(idOf('x'), ['a']));
     here.begin('d', list('a', 'd'));

@@ -28,7 +28,7 @@ describe('an incarnation history', () => {
     expect(descends(after(1, after(4), 100), seen), 'a copy that started as often').toBe(false);
   });
 
-  it('accepts a node if the incarnation that a peer last saw is older than the whole history', () => {
+  it('accepts a node whose history no longer reaches back to the incarnation that a peer last saw', () => {
     expect(descends(after(33), latestIncarnation(after(1)))).toBe(true);
     expect(descends(after(32), latestIncarnation(after(1)))).toBe(true);
     expect(descends(after(32, NO_STARTS, 100), latestIncarnation(after(1))), 'as far as it is').toBe(false);

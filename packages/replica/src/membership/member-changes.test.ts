@@ -65,7 +65,7 @@ it('the leader does not admit a node if another node of that name was admitted m
   await expect(admission).rejects.toMatchObject({ code: 'change_in_progress' });
 });
 
-it('the leader does not promote a learner if a node with the same name from another cluster answers at its address', async () => {
+it('the leader does not promote a learner if a node of another cluster answers under its name and address', async () => {
   const status = {
     ...leaderStatus(),
     configuration: configuration([nodeId('n1')], [nodeId('n2')]),

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { peerTimeoutsFor } from './peer-timeouts.ts';
 
-it('a short election timeout does not shorten the peer timeouts, and a very long one does not delay a start by minutes', () => {
+it('the peer timeouts stay within bounds for very short and very long election timeouts', () => {
   expect(peerTimeoutsFor(30)).toEqual(peerTimeoutsFor(500));
   expect(peerTimeoutsFor()).toMatchObject({
     requestMs: 3000,
@@ -14,7 +14,7 @@ it('a short election timeout does not shorten the peer timeouts, and a very long
 });
 
 it.each([300, 600, 2000])(
-  'with a round trip of %i ms and an election timeout of twice that, requests have enough time',
+  'requests have enough time if the election timeout is twice the round trip of %i ms',
   (tripMs) => {
     const { requestMs, invitationMs, changeMs, additionMs } = peerTimeoutsFor(2 * tripMs);
     expect(requestMs).toBeGreaterThan(7 * tripMs);

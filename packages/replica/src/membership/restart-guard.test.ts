@@ -43,7 +43,7 @@ async function setUp(commit: number, restart: Restart = {}) {
   return { guard, view, saves };
 }
 
-it('the guard holds back the entry after a bound until that entry is durable, without writing the record', async () => {
+it('the guard holds back the first entry beyond the apply bound until that entry is durable', async () => {
   const { guard, view, saves } = await setUp(5);
   expect(guard.isCurrent).toBe(true);
   Object.assign(view, { commit: 7, last: 7 });
@@ -59,7 +59,7 @@ it.each([
   ['a write, which has made the old bound void', WRITE, false],
   ['housekeeping, which leaves the old bound valid', TIME, true],
 ])(
-  'after %s, the guard tells the record whether the next bound revokes the old bound',
+  'the guard tells the member record whether a new apply bound revokes the old one: after %s',
   async (_, command, revokes) => {
     const { guard, view, saves } = await setUp(5);
     Object.assign(view, { commit: 6, last: 6, durable: 6 });
@@ -69,7 +69,7 @@ it.each([
   },
 );
 
-it('the guard removes a bound from the disk before it applies entries that were uncommitted when the bound was stored', async () => {
+it('the guard deletes the stored apply bound before it applies entries that were uncommitted when it was stored', async () => {
   const { guard, view, saves } = await setUp(3);
   view.commit = 5;
   expect(guard.gate(entries(3, 4, 5))).toBe(1);
@@ -80,7 +80,7 @@ it('the guard removes a bound from the disk before it applies entries that were 
   expect(guard.gate(entries(4, 5))).toBe(2);
 });
 
-it('the guard enforces a new bound as soon as it begins to store it', async () => {
+it('the guard enforces a new apply bound as soon as it begins to store it', async () => {
   const { guard, view } = await setUp(5);
   Object.assign(view, { commit: 6, durable: 6, last: 6 });
   guard.update(true);
@@ -88,7 +88,7 @@ it('the guard enforces a new bound as soon as it begins to store it', async () =
   expect(guard.gate(entries(6, 7))).toBe(1);
 });
 
-it('the guard lets a housekeeping entry be applied only once the next bound is stored', async () => {
+it('the guard holds back a housekeeping entry until the next apply bound is stored', async () => {
   const { guard, view, saves } = await setUp(5);
   Object.assign(view, { durable: 6, last: 6 });
   guard.update(true);
@@ -101,7 +101,7 @@ it('the guard lets a housekeeping entry be applied only once the next bound is s
   expect(guard.gate([entry(6, TIME)])).toBe(1);
 });
 
-it('a restarted member trusts a bound that is followed only by housekeeping entries', async () => {
+it('a restarted member trusts its apply bound if only housekeeping entries follow it', async () => {
   const { guard } = await setUp(5, { added: [TIME, TIME] });
   expect([guard.restored, guard.isCurrent]).toEqual([at(5), true]);
 });
@@ -115,7 +115,7 @@ it.each<Restart>([
   { added: [TIME], stored: {} },
   { isDurable: false },
   { isDamaged: true },
-])('a restarted member neither trusts nor renews its bound in the case %j', async (options) => {
+])('a restarted member neither trusts nor renews its apply bound: %j', async (options) => {
   const { guard, view, saves } = await setUp(5, options);
   view.commit = view.last;
   guard.update(true);

@@ -51,7 +51,7 @@ it.each([
   ['warns', 'a single node that comes later by name', ['c'], 'c'],
   ['stops', 'a larger cluster', ['c', 'd'], 'c'],
   ['goes on', 'a node without a leader', ['a', 'b', 'c'], null],
-] as const)('a restored node %s when %s appears after its start', async (expected, _, members, leader) => {
+] as const)('a running restored node decides how to react to a rival (reaction: %s, rival: %s)', async (expected, _, members, leader) => {
   const { monitor, appear, reaction } = setUp();
   await monitor.start();
   expect(await reaction()).toBe('goes on');
@@ -63,7 +63,7 @@ it.each([
   ['stops', 'a'],
   ['warns', 'c'],
 ])(
-  'a restored node %s if the node %s was restored too, and both are waiting for further members',
+  'two restored nodes that both await members settle their rivalry by name: node b %s if its rival is node %s',
   async (expected, rival) => {
     const awaited = ['unstarted-voter..00000001', 'unstarted-voter..00000002'];
     const { monitor, appear, reaction } = setUp(['b', ...awaited]);
@@ -82,7 +82,7 @@ it('a restored node refuses to start if a rival that takes precedence is running
 it.each([
   ['has other members', ['b', 'd'], {}],
   ['was recovered from the rival', ['b'], { succeeds: { identity: 'other', term: 1, index: 1 } }],
-])('a node that %s only warns of a rival, and keeps running', async (_, voters, more) => {
+])('a node warns of a rival but keeps running in this case: it %s', async (_, voters, more) => {
   const { monitor, appear, reaction } = setUp(voters, more);
   appear('a', ['a', 'c']);
   await monitor.start();

@@ -59,7 +59,7 @@ async function setUp() {
   return { guard, record, note, send, onPeriod, isSettled, view, pass, commit, stored };
 }
 
-it('the guard runs no timer while idle, and updates and sends the marks within a second of a commit', async () => {
+it('the guard sends updated commit marks within a second of a commit, and runs no timer while idle', async () => {
   const { note, send, onPeriod, pass, commit, stored } = await setUp();
   await pass(5_000);
   expect(onPeriod).not.toHaveBeenCalled();
@@ -88,7 +88,7 @@ it('the guard stores the marks that a peer reports', async () => {
 });
 
 it.each(['update', 'send'] as const)(
-  'the guard retries a failed %s without a further event',
+  'the guard retries a failed %s without waiting for another event',
   async (what) => {
     const { note, send, pass, commit } = await setUp();
     const call = what === 'send' ? send : note.update;
@@ -99,7 +99,7 @@ it.each(['update', 'send'] as const)(
   },
 );
 
-it('the guard keeps its timer running while other periodic work is left, until it is stopped', async () => {
+it('the guard keeps its timer running while other periodic work is pending', async () => {
   const { guard, onPeriod, isSettled, pass, commit } = await setUp();
   isSettled.mockReturnValue(false);
   commit(2);
@@ -109,7 +109,7 @@ it('the guard keeps its timer running while other periodic work is left, until i
   expect(onPeriod).toHaveBeenCalledTimes(5);
 });
 
-it('the member record keeps using full writes until the revocation of a bound has been stored', async () => {
+it('the member record is rewritten in full until the revocation of an apply bound has been stored', async () => {
   const { record, note } = await setUp();
   note.write.mockRejectedValueOnce(new Error('full'));
   await expect(

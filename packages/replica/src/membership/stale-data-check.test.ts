@@ -63,7 +63,7 @@ describe('a member that is about to start', () => {
     await call({ 'remember a:1': memory({ seen: { count: 1, start: FIRST } }) });
   });
 
-  it("does not start if a peer remembers an incarnation or entries that the member's data lack", async () => {
+  it('does not start if a peer has seen newer data from it than it now has', async () => {
     const outdated = { code: 'outdated', message: expect.stringMatching(/^a has seen newer data/) as string };
     const starts = [
       { count: 3, start: OTHER },
@@ -89,7 +89,7 @@ describe('a member that is about to start', () => {
     await call(answers, { logState: { term: 2, lastIndex: 10, lastTerm: 2 } });
   });
 
-  it('does not start if it is already running, either at its old address or at an address that its peers know', async () => {
+  it('does not start if another instance of it is already running', async () => {
     const taken = (address: string) => ({
       code: 'contradiction',
       message: expect.stringContaining(`b is already running at ${address}`) as string,

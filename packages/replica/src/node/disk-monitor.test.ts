@@ -52,7 +52,7 @@ function lead(others: Readonly<Record<string, unknown>>) {
 }
 
 describe('a leader', () => {
-  it('whose disk is full hands over to a node with space', async () => {
+  it('hands over to a node with free space if its own disk is full', async () => {
     const { transferees, said, pass, has } = lead({ n2: FULL, n3: FINE });
     await pass(10_000);
     expect(transferees).toEqual([]);
@@ -74,7 +74,7 @@ describe('a leader', () => {
     expect(transferees).toEqual(['n3']);
   });
 
-  it('whose disk has been slow for a while hands over to a node with a much faster disk', async () => {
+  it('hands over to a node with a much faster disk if its own disk stays slow', async () => {
     const { transferees, pass, has } = lead({
       n2: { isFull: false, syncMs: 200 },
       n3: { isFull: false, syncMs: 20 },
@@ -90,7 +90,7 @@ describe('a leader', () => {
     expect(transferees).toEqual(['n3']);
   });
 
-  it('keeps its leadership if all disks are slow, and only a leader reacts to a bad disk', async () => {
+  it('keeps its leadership if all disks are slow', async () => {
     const slow = { isFull: false, syncMs: 300 };
     const all = lead({ n2: slow, n3: slow });
     all.has(slow);

@@ -28,7 +28,7 @@ function setUp(): { clock: VirtualClock; pauses: PauseAnnouncer; seen: string[] 
   return { clock, pauses, seen };
 }
 
-it('a member announces a pause before its work, renews the announcement during the work, and ends it once all work is done', async () => {
+it('a member announces a pause before its work, and renews the announcement until all work is done', async () => {
   const { clock, pauses, seen } = setUp();
   const work = (ms: number): Promise<void> =>
     pauses.during(() => (seen.push('work'), new Promise((resolve) => clock.schedule(ms, resolve))));

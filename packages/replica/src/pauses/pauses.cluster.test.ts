@@ -10,7 +10,7 @@ import { ListMachine } from '../replica/list-machine.test.support.ts';
 import type { LocalReplica } from '../replica/local-replica.ts';
 import { startReplica } from '../replica/start-replica.ts';
 
-it('a member gets its peer to tolerate a pause before its snapshot() runs', async () => {
+it('a member asks its peer to tolerate a pause before it calls snapshot()', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'seaworthy-pauses-'));
   const cluster = { a: `127.0.0.1:${await freePort()}`, b: `127.0.0.1:${await freePort()}` };
   const start = async (id: string): Promise<LocalReplica<ListMachine>> => {

@@ -66,7 +66,7 @@ describe('propose', () => {
     expect(await cluster.items()).toEqual([2]);
   });
 
-  it('opens a session only when it needs one, and opens a new session when the old one has expired', async () => {
+  it('opens a session on first use, and a new one when that session has expired', async () => {
     const cluster = await TestCluster.start({ size: 1 });
     const { calls, node } = cluster.at(0);
     expect(await cluster.items()).toEqual([]);
@@ -122,7 +122,7 @@ describe('the calls of a replica', () => {
     expect(await cluster.items()).toEqual([]);
   });
 
-  it('finish before a drain resolves if they are in flight, and are refused once the drain has begun', async () => {
+  it('are refused once a drain has begun, while those in flight still finish', async () => {
     const cluster = await TestCluster.start();
     const { calls } = cluster.at(0);
     const inFlight = calls.propose(1);
@@ -161,7 +161,7 @@ describe("the cluster's level", () => {
     expect((await cluster.run(results)).map(({ level }) => level)).toEqual([2, 2, 2]);
   });
 
-  it('rises when the last member is upgraded, and then stops a member on an old release', async () => {
+  it('rises when the last member is upgraded, after which a downgraded member stops', async () => {
     const cluster = await TestCluster.start({ levels: [2, 2, 1] });
     const { calls } = cluster.at(0);
     expect((await cluster.failure(calls.propose('early', { level: 2 }))).code).toBe('level_not_reached');
@@ -190,7 +190,7 @@ describe('the time of a command', () => {
   }
 
   it.each([1, 3])(
-    'is correct from the start, and after all clocks have moved by a day, with %i members',
+    'stays correct when all clocks jump by a day (members: %i)',
     async (size) => {
       const cluster = await TestCluster.start({ size });
       expect(await errorOf(cluster, 0)).toBeLessThan(500);

@@ -74,7 +74,7 @@ describe('at the memory limit for answers', () => {
     await cluster.run(calls.propose('again', { ...quiet, sequence: 2 }));
   });
 
-  it('a client that acknowledges nothing waits and keeps its recent answers, while other clients continue', async () => {
+  it('a client that acknowledges no answers has to wait, while other clients continue', async () => {
     const { cluster, calls } = await start();
     const session = await cluster.run(calls.openSession());
     const propose = (sequence: number, timeoutMs = 10_000): Promise<{ count: number }> =>
@@ -96,7 +96,7 @@ describe('at the memory limit for answers', () => {
   });
 });
 
-it('a session beyond the limit is opened only once the oldest session is idle', async () => {
+it('at the session limit, a new session is opened only once the oldest session is idle', async () => {
   const { cluster, calls } = await start();
   await cluster.run(times(MAX_SESSIONS - 1, () => calls.openSession()));
   expect((await cluster.failure(calls.openSession({ timeoutMs: 1_000 }))).code).toBe('timeout');

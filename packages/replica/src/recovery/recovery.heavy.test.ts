@@ -101,7 +101,7 @@ async function untilThreeVoters(replica: Replica<Tickets>): Promise<void> {
   });
 }
 
-it('neither startReplica nor recoverReplica creates a state machine for a directory in use, where it could destroy files', async () => {
+it('neither startReplica nor recoverReplica creates a state machine if the directory is in use', async () => {
   let made = 0;
   const options = optionsOn(new SimulatedFileSystem(), { stateMachine: () => (made++, new Tickets()) });
   await (await start(options)).propose('x', PATIENT);
@@ -157,7 +157,7 @@ describe('a restored cluster', () => {
     for (const refusal of refusals) expect(refusal).toContain('different cluster');
   });
 
-  it('continues on only one member if the backup was restored on every member, and the members meet only after starting', async () => {
+  it('keeps only one member running when separately restored members meet', async () => {
     const { backup } = await stoppedMember();
     const [cluster, real, disk] = [await threeAddresses(), await threeAddresses(), new SimulatedFileSystem()];
     const failures = new Map<string, string>();
@@ -179,7 +179,7 @@ describe('a restored cluster', () => {
     expect(Object.fromEntries(failures)).toEqual({ b: refusal, c: refusal });
   });
 
-  it('cannot be made from a backup with any byte changed, missing or added, and no file is left behind', async () => {
+  it('cannot be made from a corrupted backup, and the attempt leaves no file behind', async () => {
     const { backup } = await stoppedMember();
     const spoiled: Uint8Array[] = [Buffer.concat([backup, Buffer.of(0)])];
     for (let at = 0; at < backup.length; at++)
@@ -196,7 +196,7 @@ describe('a restored cluster', () => {
     expect((await sellOn(disk)).buyers).toEqual(['x', 'z']);
   });
 
-  it('cannot be made from a backup of the server, over existing data, or with a clock that is decades ahead', async () => {
+  it('cannot be made if the backup, the target directory or the clock is unsuitable', async () => {
     const { disk, backup } = await stoppedMember();
     const before = contentsOf(disk);
     const elsewhere = optionsOn(disk, { dataDirectory: '/new' });
@@ -212,7 +212,7 @@ describe('a restored cluster', () => {
     expect(await disk.kind('/new')).toBe(null);
   });
 
-  it('cannot be made from a backup that the state machine cannot restore, and no file is left behind', async () => {
+  it('cannot be made if the state machine fails to restore the backup, and the attempt leaves no file behind', async () => {
     const { backup } = await stoppedMember();
     const disk = new SimulatedFileSystem();
     const stateMachine = (): Tickets =>
@@ -223,7 +223,7 @@ describe('a restored cluster', () => {
     expect(contentsOf(disk)).toEqual({});
   });
 
-  it('continues above the indexes of its backup, with a warning, if the clock is behind', async () => {
+  it('uses higher indexes than its backup even if the clock is behind', async () => {
     const { backup, index } = await stoppedMember();
     const disk = new SimulatedFileSystem();
     const events: ReplicaEvent[] = [];
@@ -299,7 +299,7 @@ describe('a recovered cluster', () => {
     expect(replica.stateMachine.buyers).toEqual(['x', 'y']);
   });
 
-  it("has the survivor's writes, continues above the indexes of the lost writes, and keeps former members out", async () => {
+  it("continues from the survivor's data, and refuses former members that return with their old data", async () => {
     const cluster = await threeAddresses();
     const disk = new SimulatedFileSystem();
     const optionsOf = (id: string): Options => optionsOn(disk, { id, cluster });

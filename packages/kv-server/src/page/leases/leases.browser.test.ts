@@ -31,7 +31,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
       return response.ok;
     });
 
-  it('shows the holders and waiters of locks, and revokes a lease after warning which keys will be deleted', async () => {
+  it('shows the holders and waiters of locks, and warns which keys a revocation will delete', async () => {
     await live.page.clock.setFixedTime('2001-01-01');
     await live.open('#/leases');
     await see('There are no leases');
@@ -67,7 +67,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     expect(await live.page.evaluate('window.pwned')).toBeUndefined();
   });
 
-  it('searches only some of many leases for locks, until the user asks it to search them all', async () => {
+  it('limits its search for locks to 1,000 leases, until the user asks for a full search', async () => {
     const grants = (first: number): object[] =>
       Array.from({ length: 600 }, (_, offset) => ({ grant: ttlMs, lease: first + offset }));
     for (const first of [1_000, 1_600]) await kv.transaction({ then: grants(first) } as never);
@@ -80,7 +80,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await row(/hidden Lock lease 1600/).waitFor();
   });
 
-  it('asks for confirmation only about the lease that was chosen last for revocation', async () => {
+  it('asks to confirm only the latest revocation if the user starts two in a row', async () => {
     const { page } = live;
     await live.open('#/leases?lease=1000');
     const revoke = page.getByRole('button', { name: /^Revoke lease/ });
@@ -106,7 +106,7 @@ describeLivePage('the view Leases and locks', { nodes: 2, electionTimeoutMs: 600
     await live.press('Cancel');
   });
 
-  it('says so when there is no majority, and disables revocation', async () => {
+  it('reports that there is no majority, and disables revocation', async () => {
     await live.open('#/leases?lease=1600');
     await see('hidden/1600');
     await live.cluster.servers.get('n2')?.stop();

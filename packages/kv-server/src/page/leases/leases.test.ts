@@ -45,7 +45,7 @@ describe('the queue of a lock', () => {
     expect(leasesIn([inner])).toEqual([[], []]);
   });
 
-  it('has one holder for each permit, but no holders from the first key that names a different number of permits', () => {
+  it('has one holder per permit, up to the first key that disagrees about the number of permits', () => {
     const permits = (...numbers: number[]): StoredKey[] =>
       numbers.map((number, index) => entry(index + 1, index + 1, `permits=${number}`));
     expect(leasesIn(permits(2, 2, 2))).toEqual([[1, 2], [3]]);

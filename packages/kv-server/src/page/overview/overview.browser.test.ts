@@ -16,7 +16,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await until(path, async () => (await fetch(`${live.url}/v1/${path}`, request)).ok);
   };
 
-  it("shows a healthy cluster's state without scrolling, and charts the store's size up to the moment shown", async () => {
+  it("shows a healthy cluster's state without scrolling, and charts the store's size", async () => {
     await live.open();
     await see('Status', 'Healthy');
     await see('To do', 'Nothing to do');
@@ -91,7 +91,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.press('Close file');
   });
 
-  it('adds a member after a first attempt was refused, and asks for confirmation before removing a member', async () => {
+  it('adds a member, and asks for confirmation before removing one', async () => {
     live.browser.allow(/status of (4|5)\d\d.*v1\/members\)/);
     await live.press('Add a node');
     await live.page.getByLabel('Peer address of the new node').fill('no port');

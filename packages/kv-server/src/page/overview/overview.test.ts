@@ -118,7 +118,7 @@ describe('the points of a chart', () => {
     writes: { count: 2 * second, waitedMs: 6 * second },
   });
 
-  it('start at the beginning of the recording, and show a rate from its second frame on', () => {
+  it('start with the first frame of the recording, or with the second frame for a rate', () => {
     const recording = record([10, 11, 12], steady);
     expect(values(recording, requestRate, 3)).toEqual([null, null, 10, 10]);
     expect(values(recording, () => 7, 3)).toEqual([null, 7, 7, 7]);

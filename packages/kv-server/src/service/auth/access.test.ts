@@ -71,7 +71,7 @@ describe('the context of a request', () => {
   const watched = (): Uint8Array => encodeCommand({ op: 'watch', body: encodeWatch(watch) });
 
   it.each([undefined, null, true, {}, { caller: undefined }, { caller: null }, { caller: 'root' }])(
-    'must name a caller, and nothing is carried out if the context is %j',
+    'is refused if it names no valid caller: %j',
     async (context) => {
       const { service, clock, machine } = await setUp();
       const { revision } = machine;
@@ -111,7 +111,7 @@ describe('the context of a request', () => {
 
 describe('access control', () => {
   it.each(NEEDS)(
-    'refuses %s if any required right is missing, and allows it with all of them',
+    'allows a request only if the user has every required right: %s',
     async (_, request, rights) => {
       const all = await setUp();
       const { ask, change, codeOf, machine } = all;
@@ -269,7 +269,7 @@ describe('access control', () => {
     expect(machine.access.tokens.size).toBe(0);
   });
 
-  it('refuses a write that was forwarded by a node that did not know that access control is on', async () => {
+  it('refuses a forwarded write if the forwarding node did not know that access control was on', async () => {
     const { machine } = await setUp();
     const data = encodeCommand({ op: 'put', key: text('a'), value: text('1') });
     const [replies] = machine.apply([{ index: 1_000 as never, term: 1 as never, kind: 'command', data }]);
@@ -289,7 +289,7 @@ describe('access control', () => {
   });
 });
 
-it('ends a watch whose client lacks the right, even if changes are already waiting when the watch begins', async () => {
+it('ends a watch that lacks the read permission, even if changes are already waiting for it', async () => {
   const { ask, change, service, codeOf } = await setUp();
   ask(txn(put), caller('root'));
   await change({ do: 'set-user', name: 'u', roles: [] });
@@ -324,7 +324,7 @@ describe('a login that has expired', () => {
     return { ...all, bearer, reads: (who: Caller) => all.codeOf(all.ask(query(get), who)) };
   }
 
-  it('is accepted only for requests that may outlive a login, whereas an expired token is never accepted', async () => {
+  it('is still accepted for requests that may outlive it, unlike an expired token', async () => {
     const { bearer, reads } = await expired();
     const callers = [bearer('login', true), bearer('login', false), bearer('token', true)];
     expect(callers.map(reads)).toEqual(['ok', 'unauthenticated', 'unauthenticated']);

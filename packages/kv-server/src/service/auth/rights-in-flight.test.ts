@@ -119,7 +119,7 @@ describe('access control while a request is in flight', () => {
     },
   );
 
-  it('refuses to revoke a lease that has just gained a key which the user may not write, even within the same entry', async () => {
+  it('refuses to revoke a lease that has just gained a key which the user may not write', async () => {
     const { machine, service, send, replies } = await setUp();
     await replies(send(txn({ do: 'grant', lease: 7, ttlMs: 60_000 }), ANN));
     const sent: Promise<Reply>[] = [];
@@ -149,7 +149,7 @@ describe('access control while a request is in flight', () => {
   });
 
   it.each([5, 4])(
-    'does not let an anonymous request that began before access control was turned on create a root user, at level %i',
+    'does not let an anonymous request create a root user if access control is turned on midway, at level %i',
     async (level) => {
       const { accounts, change, outcomeOf, machine } = await setUp(level);
       await change({ do: 'disable' });
@@ -269,7 +269,7 @@ describe('a leader that does not know yet that it was deposed', () => {
     expect(await outcomeOf(accounts.users(ROOT))).toBe('not_leader');
   });
 
-  it('asks the client to retry a write whose right is applied only during the read barrier', async () => {
+  it('asks the client to retry a write if the permission for it takes effect during the read barrier', async () => {
     const { clock, node, service, send, replies } = await setUp();
     node.held = true;
     const permission = { key: btoa('b'), end: null, read: true, write: true };
@@ -284,7 +284,7 @@ describe('a leader that does not know yet that it was deposed', () => {
 });
 
 describe('a member that lags', () => {
-  it('lets a user change their own password, even if access control is turned on while the request is checked', async () => {
+  it('lets a user change their own password, even if access control is turned on during the request', async () => {
     const { node, service, accounts, outcomeOf, change } = await setUp();
     const password = await new Passwords().hash('second password', new Uint8Array(16));
     await change({ do: 'set-user', name: 'ann', password }, { do: 'disable' });

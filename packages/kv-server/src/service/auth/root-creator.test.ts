@@ -72,7 +72,7 @@ it('a root password changes nothing once there are users', async () => {
   expect(await (await fetch(`${server.clientUrl}/v1/users`)).text()).not.toContain('root');
 });
 
-it('a "create-root" entry is unreadable below level 5, just as it is for earlier releases', () => {
+it('a "create-root" entry cannot be decoded below level 5, which matches earlier releases', () => {
   const entry = encodeAccess({ do: 'create-root', password: '' });
   expect(decodeAccess(entry, 4)).toBeNull();
   expect(decodeAccess(entry, 5)).toMatchObject({ change: { do: 'create-root' } });

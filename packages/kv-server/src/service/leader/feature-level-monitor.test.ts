@@ -37,7 +37,7 @@ it('a cluster uses new features and their settings once all of its members suppo
   expect(replies).toMatchObject([{ refusal: { code: 'upgrade_incomplete' } }, { ok: true }]);
 });
 
-it('a leader proposes new limits when the members change, but only the settings that their feature level supports', () => {
+it('a leader proposes new limits when the members change, as far as the feature level allows', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   let [known, quotaBytes, checks] = [4, 100, 0];
@@ -70,7 +70,7 @@ it('a leader proposes new limits when the members change, but only the settings 
   expect(checks).toBe(0);
 });
 
-it('a server without a leader redirects requests that need a newer feature level, because it may just be waiting to be added', () => {
+it('a server without a leader redirects requests that need a higher feature level than its own', () => {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   const options = { stateMachine: machine, clock, limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS };

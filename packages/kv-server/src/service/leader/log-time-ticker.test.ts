@@ -14,7 +14,7 @@ it.each([
   ],
   ['every ten seconds where there are users, for their tokens to begin at', 0, 1, [10_000]],
   ['never where nothing depends on it', 0, 0, []],
-])('a leader without clients writes the time %s', (_when, leases, users, expected) => {
+])('the ticker decides how often an idle leader writes the time: %s', (_when, leases, users, expected) => {
   const clock = new VirtualClock();
   const machine = {
     access: { users: { size: users } },
@@ -37,7 +37,7 @@ it.each([
   expect(written).toEqual(expected);
 });
 
-it('the ticker adapts to a session TTL that is applied after the election, but not after the ticker has stopped', () => {
+it('the ticker adapts to a changed session TTL, unless it has been stopped', () => {
   const clock = new VirtualClock();
   const machine = { access: { users: { size: 0 } }, sessions: 1, logTime: 0, settings: INITIAL_SETTINGS };
   const stateMachine = machine as KvStateMachine;
@@ -61,7 +61,7 @@ it.each([
   [400, true],
   [1, false],
 ])(
-  'an idle leader with %i MiB of history writes the time so that the history expires: %s',
+  'the ticker decides whether an idle leader writes the time to expire its history: %i MiB (%s)',
   (mebibytes, expected) => {
     const clock = new VirtualClock();
     const store = { historyBytes: mebibytes * 1_048_576 };
@@ -79,7 +79,7 @@ it.each([
 );
 
 it.each([0, 1])(
-  'with %i users, the ticker sets a new timer only if an applied entry brings the deadline forward',
+  'the ticker sets a new timer only if an applied entry makes the deadline earlier (users: %i)',
   (size) => {
     const clock = new VirtualClock();
     const machine = {

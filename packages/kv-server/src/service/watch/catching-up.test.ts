@@ -60,7 +60,7 @@ function setUp() {
   return { clock, store, changes, write, watch, countReads };
 }
 
-it('watches that resume one after another, from different revisions, share the work on the history', () => {
+it('watches that resume from different revisions share the work of reading the history', () => {
   const { clock, write, watch, countReads } = setUp();
   for (let round = 0; round < 100; round++) write(100, (at) => keyOf(at));
   write(200, (at) => `${keyOf(at)}/`);
@@ -79,7 +79,7 @@ it('watches that resume one after another, from different revisions, share the w
   expect(reads.count).toBeLessThan(10_000);
 });
 
-it('a page of changes is never longer than it was measured to be, even while the history is being indexed', () => {
+it('a page of changes never exceeds its measured size, even while the history is being indexed', () => {
   const { store, write } = setUp();
   for (let round = 0; round < 50; round++) write(100, keyOf);
   write(1, () => 'quiet');

@@ -65,7 +65,7 @@ describe('a watch that waits for its client', () => {
     return { clock, store, write, watch };
   }
 
-  it('gets the changes that are compacted meanwhile, although a new watch for the same changes is refused', () => {
+  it('still receives the changes that are compacted while it waits', () => {
     const { clock, store, watch } = setUp(10_000_000);
     const accepted = watch(1);
     compactAll(store);
@@ -77,7 +77,7 @@ describe('a watch that waits for its client', () => {
     expect(store.journal.passedCost).toBe(0);
   });
 
-  it('holds no more history than the limit allows, and the watches that lag least have priority', () => {
+  it('loses its history at the memory limit before a watch that is less far behind', () => {
     const { store, write, watch } = setUp(3_000_000);
     const [far, near] = [watch(1), watch(20)];
     for (let round = 0; round < 20; round++) {
@@ -104,7 +104,7 @@ describe('a watch that waits for its client', () => {
     expect(store.journal.passedCost).toBe(0);
   });
 
-  it('does not continue across skipped revisions', () => {
+  it('ends as compacted if the store skips revisions', () => {
     const { store, watch } = setUp(10_000_000);
     const accepted = watch(1);
     store.skipTo(1_000);
@@ -138,7 +138,7 @@ describe('through the APIs', () => {
     expect(keys.journal.passedCost).toBe(0);
   });
 
-  it('a native watch gets the pages that are compacted while its connection is full', async () => {
+  it('a native watch still receives changes that are compacted while its connection is congested', async () => {
     const { service, keys, clock } = await setUp(VALUE);
     const heard: (number | string)[] = [];
     const turns: Waiter[] = [];
@@ -174,7 +174,7 @@ describe('through the APIs', () => {
     expect(/.*compacted.*/.exec(peer.text.slice(-1_000))?.[0]).toBeUndefined();
   });
 
-  it('a feed gets the pages that are compacted between its polls, and holds nothing once it is closed', async () => {
+  it('a feed keeps compacted changes available between its polls, until it is closed', async () => {
     const { service, keys, done } = await setUp(VALUE);
     const execute: Execute = (operation, cursor) =>
       new Promise((resolve, reject) =>

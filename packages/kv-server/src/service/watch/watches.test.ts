@@ -76,7 +76,7 @@ function told([reply]: readonly Reply[]): string {
 }
 
 describe('a watch', () => {
-  it('receives later changes in its range, and gets earlier changes at once', () => {
+  it('receives both future and past changes in its range', () => {
     const { run, put, remove, watch } = setUp();
     const [all, one, other] = [watch(), watch({ range: { key: bytes('a2'), end: null } }), watch()];
     run(put('b', '0'));
@@ -100,7 +100,7 @@ describe('a watch', () => {
     expect([told(replies), told(future)]).toEqual(['2:', '8:']);
   });
 
-  it('from a future revision receives no earlier change', () => {
+  it('receives no change from before its start revision if that revision is in the future', () => {
     const { run, put, watch } = setUp();
     const replies = watch({ since: 3 });
     run(put('a', '1'));
@@ -110,7 +110,7 @@ describe('a watch', () => {
     expect(told(replies)).toBe('3: a=3@3');
   });
 
-  it('from a compacted revision is refused, and is told the oldest revision that is left', () => {
+  it('is refused if its start revision is compacted, and is told the oldest remaining revision', () => {
     const { run, put, watch } = setUp();
     for (const value of ['1', '2', '3', '4']) run(put('a', value));
     run({ do: 'compact', revision: 3 });
@@ -154,7 +154,7 @@ describe('a watch', () => {
     expect(told(replies)).toBe('shutting_down');
   });
 
-  it('sets no timer when a server that has stopped loses its leader', () => {
+  it('sets no timer when a stopped server loses its leader', () => {
     const { clock, node, service } = setUp();
     service.refuseNew();
     const schedule = vi.spyOn(clock, 'schedule');
@@ -195,7 +195,7 @@ it('a revision that is too large to be sent to a watch ends only that watch', ()
 });
 
 describe('a watch from the revision of a read', () => {
-  it('is accepted after a long idle period, even just after the write that ended that period', () => {
+  it('is accepted after a long idle period, even if a write has just ended that period', () => {
     const { clock, machine, run, put, watch } = setUp();
     run(put('a', '1'));
     run(put('a', '2'));

@@ -19,7 +19,7 @@ function stepsOf(text: string, options: typeof LISTS | typeof REGISTERS = LISTS)
 }
 
 describe('reading transactions', () => {
-  it('takes the steps from the completion if the transaction is ok, and otherwise from the invocation', () => {
+  it('takes the steps of a committed transaction from its completion, and those of any other from its invocation', () => {
     const history = parseTransactions(
       `{:process 0 :type :invoke :value [[:r :a [9]] [:append :a 1]]}
        {:process 1 :type :invoke :value [[:append :a 2]]}
@@ -40,7 +40,7 @@ describe('reading transactions', () => {
     expect(history).toMatchObject({ format: 'edn', nemesis: [{ index: 2 }] });
   });
 
-  it('pairs events without a process in order, and renumbers events whose index does not increase', () => {
+  it('pairs events in order if they name no process', () => {
     const events = ['invoke', 'ok', 'invoke', 'ok', 'ok'].map((type) => ({ type, index: 5, value: [] }));
     expect(rowsOf(readTransactions(events, LISTS))).toMatchObject([
       { process: undefined, call: 5, return: 6 },
@@ -49,7 +49,7 @@ describe('reading transactions', () => {
     ]);
   });
 
-  it('pairs concurrent events without a process by their steps, and never with a later invocation', () => {
+  it('pairs concurrent events by their steps if they name no process', () => {
     const text = `{:type :invoke :value [[:r 1 nil]]} {:type :invoke :value [[:w 1 1]]} {:type :ok :value [[:w 1 1]]}
       {:type :invoke :value [[:r 1 nil]]} {:type :ok :value [[:r 1 1]]} {:type :ok :value [[:r 1 nil]]}`;
     expect(rowsOf(parseTransactions(text, REGISTERS)).map(({ call }) => call)).toEqual([1, 0, undefined]);

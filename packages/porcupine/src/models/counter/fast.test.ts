@@ -58,7 +58,7 @@ describe('the fast path for counters whose additions are all equal', () => {
       'a completed read of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
-  ])('leaves the history to the search: %s', (_name, operations) => {
+  ])('falls back to the search: %s', (_name, operations) => {
     expect(finish(uniformCounter.decide(operations))).toBeUndefined();
   });
 });

@@ -51,7 +51,7 @@ describe('the fast path for lists of unique values', () => {
       'a completed read of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
-  ])('leaves the history to the search: %s', (_name, operations) => {
+  ])('falls back to the search: %s', (_name, operations) => {
     expect(finish(listAppends.decide(operations))).toBeUndefined();
   });
 });

@@ -77,7 +77,7 @@ describe('the fast path for locks whose owners have one operation at a time', ()
         { ...one, id: 2, input: acquire, call: 3, return: 4 },
       ],
     ],
-  ])('leaves the history to the search: %s', (_name, operations) => {
+  ])('falls back to the search: %s', (_name, operations) => {
     expect(finish(sequentialOwners.decide(operations))).toBeUndefined();
   });
 });

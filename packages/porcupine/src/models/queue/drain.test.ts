@@ -43,7 +43,7 @@ describe('a drain of a queue', () => {
     expect(end([1], [2])).toBe('invalid');
   });
 
-  it('may have taken any elements if its outcome is unknown, and none if it failed', () => {
+  it('may have removed elements if its outcome is unknown, but not if it failed', () => {
     const later: Event[] = [
       [2, 'invoke', 'dequeue'],
       [2, 'ok', 'dequeue', 2],

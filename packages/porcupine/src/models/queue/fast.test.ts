@@ -61,7 +61,7 @@ describe('the fast path for queues of unique values', () => {
         { ...one, id: 3, input: { f: 'dequeue', key: null }, output: null, call: 4, return: 5 },
       ],
     ],
-  ])('leaves the history to the search: %s', (_name, operations) => {
+  ])('falls back to the search: %s', (_name, operations) => {
     expect(finish(uniqueQueue.decide(operations))).toBeUndefined();
   });
 });

@@ -29,7 +29,7 @@ describe('registers with an initial value', () => {
     expect(found.valid / found.decided).toBeLessThan(0.9);
   });
 
-  it('never return to the initial value, and never read as empty', () => {
+  it('may not be read as empty, or as the initial value once it has been overwritten', () => {
     const verdictOf = (...reads: readonly (Value | null)[]) => {
       const events = reads.flatMap((value) => [
         { process: 0, type: 'invoke', f: 'read' },
@@ -58,7 +58,7 @@ describe('registers with an initial value', () => {
     expect(() => expectSameKind(0, [...read('0'), ...read(0)])).not.toThrow();
   });
 
-  it('exist only for the models of registers and keys', () => {
+  it('are supported only by the register and key-value models', () => {
     expect([register, queue].map(mayStartAnywhere)).toEqual([true, false]);
   });
 });

@@ -110,7 +110,7 @@ describe.skipIf(!found)(
         expect(legend).toContain(term);
     });
 
-    it('opens an invalid history with many keys at its first violation, showing only the affected key', async () => {
+    it('opens an invalid history at its first violation, and shows only the affected key', async () => {
       await openSample({ operations: 4_000, keys: 20, functions: ['read', 'write'], lies: 0.001 });
       expect(await page.locator('.badge').textContent()).toBe('Invalid');
       const seen = await page.evaluate(() => {
@@ -153,7 +153,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('zooms and pans with wheel, drag and keys, and shows everything again', async () => {
+    it('zooms and pans with the mouse and the keyboard, and can reset the view', async () => {
       await openSample({ operations: 2_000 });
       const picture = page.locator('.timeline-picture');
       const { y } = (await picture.boundingBox())!;
@@ -180,7 +180,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('can be navigated with the keyboard, by call, by order and by process', async () => {
+    it('lets the keyboard move between operations in call order, in linearization order and across processes', async () => {
       await openSample({ operations: 300 });
       await page.locator('.timeline-picture').focus();
       const numberAfter = async (key: string): Promise<number> => {
@@ -263,7 +263,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('filters by outcome, type, key, process and text, and can hide everything else', async () => {
+    it('filters the operations, and can hide those that do not match', async () => {
       const operations = await openSample({ operations: 3_000, keys: 5 });
       const count = (admits: (operation: CellOperation) => boolean): string =>
         `${operations.filter(admits).length.toLocaleString('en-US')} of 3,000 operations`;
@@ -450,7 +450,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('marks an allowed anomaly, shows hostile values as plain text, and fits a long cycle on a narrow screen', async () => {
+    it('shows a long cycle with hostile values safely on a narrow screen', async () => {
       await page.setViewportSize({ width: 360, height: 700 });
       await open(
         renderIsolationPicture(

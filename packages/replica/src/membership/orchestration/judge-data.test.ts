@@ -76,7 +76,7 @@ describe('the data of a node without a leader', () => {
       [recovered(2, 20, null)],
       /^waits for the cluster that was recovered/,
     ],
-  ])('are kept if %s', (_, self, others, message) => {
+  ])('are kept in this case: %s', (_, self, others, message) => {
     expect(judgeData(self, others)).toEqual(message && expect.stringMatching(message));
   });
 });

@@ -35,7 +35,7 @@ describe.each([3, 4, 5])('when voters stop in a cluster of %i', (size) => {
     expect(broken).toEqual([]);
   });
 
-  it('at least one voter may stop if all voters are working, so that they do not wait for each other', () => {
+  it('the voters do not all wait for each other if none of them has failed', () => {
     const stuck = clustersOf(size).filter((states) => {
       const isWhole = states.every((state) => state === 'ready' || state === 'stopping');
       return isWhole && states.includes('stopping') && verdictsIn(states).every((it) => it === 'needed');
