@@ -9,7 +9,7 @@ it.each([
   ['a\rVALID\b\x9b2J\u202e', 'a\\u000dVALID\\u0008\\u009b2J\\u202e'],
   ['a\n  ::error file=x::b', 'a\n  \\u003a:error file=x::b'],
   ['a ##[group]b ##vso[task.complete]', 'a \\u0023#[group]b \\u0023#vso[task.complete]'],
-])('printable escapes %j only once, and JSON that contains it keeps its value', (text, shown) => {
+])('printable escapes the unsafe characters in %j exactly once', (text, shown) => {
   expect([printable(text), printable(shown)]).toEqual([shown, shown]);
   expect(JSON.parse(printable(JSON.stringify(text)))).toBe(text);
 });

@@ -11,7 +11,7 @@ function fail(attempt: number): never {
   throw new Error(`attempt ${attempt}`);
 }
 
-it('poll repeats its check until there is an answer, and accepts zero as an answer', async () => {
+it('poll repeats its check until it gets an answer, even an answer of zero', async () => {
   expect(await poll((attempt) => attempt === 3 && 0, PATIENT)).toBe(0);
 });
 

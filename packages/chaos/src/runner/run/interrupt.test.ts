@@ -2,7 +2,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { listenForInterrupts } from './interrupt.ts';
 
-it('the signals from the terminal and from npm count as one interrupt, and a later signal exits the process', () => {
+it('simultaneous signals from the terminal and from npm count as one interrupt', () => {
   vi.useFakeTimers();
   const exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
   const interrupt = listenForInterrupts(() => undefined);

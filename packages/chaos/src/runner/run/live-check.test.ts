@@ -82,7 +82,7 @@ const noAnswers: Checker = {
 };
 
 describe('a run of a custom workload', () => {
-  it('stops at the first violation, reports the result of every checker, and can be checked again', async () => {
+  it('stops at the first violation and reports the result of every checker', async () => {
     const workload: Workload = {
       name: 'ask',
       generator: { f: 'ask' },

@@ -29,7 +29,7 @@ async function runWithLateSetUp(
   return [results.verdict, runs.length];
 }
 
-it('a run that may have failed because of a late set-up service is repeated, and the repetition waits for that service', async () => {
+it('a run is repeated if a late set-up service may have caused its failure', async () => {
   expect(await runWithLateSetUp((isAwaited) => !isAwaited)).toEqual(['valid', 2]);
   expect(await runWithLateSetUp(() => true)).toEqual(['invalid', 2]);
   expect(await runWithLateSetUp(() => false)).toEqual(['valid', 1]);

@@ -47,7 +47,7 @@ describe('repeatTest', () => {
     expect(outcome.runs.map(({ experiment }) => experiment.seed)).toEqual(seeds);
   });
 
-  it('runs as many seeds in parallel as it has jobs, and starts no further seed after an invalid run', async () => {
+  it('runs as many seeds in parallel as the option `jobs` allows', async () => {
     const running = new Map<number, (run: Promise<FinishedRun>) => void>();
     const outcome = repeatTest(
       { count: 9, jobs: 2, seed: 1 },
@@ -71,7 +71,7 @@ describe('repeatTest', () => {
     expect(await readFile(files.junit, 'utf8')).toContain('<error message="only 1 of 3 runs have finished">');
   });
 
-  it('writes failures and inconclusive runs, and escapes their text', async () => {
+  it('escapes the text of failed and inconclusive runs in its output files', async () => {
     await repeatTest({ count: 2, seed: 1, ...files }, (seed) =>
       finished(seed, seed === 1 ? 'unknown' : 'invalid'),
     );
@@ -84,7 +84,7 @@ describe('repeatTest', () => {
     expect(markdown).toContain('| `a\\|b` | invalid |');
   });
 
-  it('writes the error of a run, and rejects with it', async () => {
+  it('writes the error of a run to its output files, and rejects with that error', async () => {
     const repeated = repeatTest({ seed: 1, ...files }, () => Promise.reject(new Error('no leader')));
     await expect(repeated).rejects.toThrow('no leader');
     expect(await readFile(files.junit, 'utf8')).toContain('<error message="no leader">');

@@ -148,7 +148,7 @@ describe('runExperiment', () => {
     expect(timeless(again.results)).toEqual(timeless(results));
   });
 
-  it('finds a read that returns a value which is no longer there', async () => {
+  it('finds a stale read', async () => {
     const makeClient = () => new FakeClient(cluster, true);
     const { results } = await runExperiment(experiment({ makeClient }), { store });
     expect(results.verdict).toBe('invalid');
@@ -160,7 +160,7 @@ describe('runExperiment', () => {
   it.each([
     ['runExperiment', runExperiment],
     ['the general runner, if the system brings the check', withOwnLogCheck],
-  ])('finds a node that forgot its vote, through %s', async (_, run) => {
+  ])('finds a node that forgot its vote (using %s)', async (_, run) => {
     const forgetful = {
       names: ['kill-leader'],
       run: async (context: Parameters<typeof killTheLeader.run>[0]) => {

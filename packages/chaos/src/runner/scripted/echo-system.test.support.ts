@@ -80,7 +80,7 @@ export function testFaultsBetweenNodes(
 ): void {
   const between = { between: ['n1', 'n2'] } as const;
 
-  it('resets idle connections at both ends, and resets new connections until it is healed', async () => {
+  it('resets both idle and new connections until it is healed', async () => {
     const system = started();
     await Promise.all([ask(system, 'n1', '/echo/n2/echo'), ask(system, 'n2', '/echo/n1/other')]);
     await system.inject('connection-reset', 'n2');

@@ -60,7 +60,7 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     }, 20_000);
   });
 
-  it('a node that vanishes leaves its peer with an established connection, and keeps no socket that could close it', async () => {
+  it("a node that vanishes does not close its peer's connection", async () => {
     // Start a separate system. In the shared system, a connection from an earlier test may still be repeating its
     // handshake.
     await using own = await startSystem({ system: echoSystem, nodes: 2, env: 'namespaces' });
@@ -72,7 +72,7 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     expect(await ask(own, 'n1', '/echo/n2/echo')).toEqual(ANSWERED);
   });
 
-  it('another process can inject faults and read logs, and its faults are healed before the next process connects', async () => {
+  it('another process can inject faults and read logs through connectSystem', async () => {
     const output = await runProgram(`const system = await connectSystem('${await system.share()}');
       await fetch(system.node('n1').url + '/from-afar');
       await system.inject(faults.partition({ port: 'http' }), { between: ['@test', 'n1'] });
@@ -86,7 +86,7 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     expect(await ask(system, 'n1', '/errors')).not.toBe('no answer');
   });
 
-  it('a connection heals only its own faults, and leaves the system running', async () => {
+  it('stopping a handle from connectSystem heals only the faults that it injected', async () => {
     await system.inject('connection-reset', { between: ['@test', 'n1'] });
     const connected = await connectSystem(await system.share());
     await connected.inject('connection-reset', { between: ['@test', 'n2'] });
@@ -97,13 +97,13 @@ describe.runIf(hasNamespaces())('in network namespaces', () => {
     ]);
   });
 
-  it('a connection is refused unless it has the complete, correct address', async () => {
+  it('connectSystem refuses a wrong or missing address', async () => {
     const address = (await system.share()).replace(/\w+$/, '0'.repeat(32));
     await expect(connectSystem(address)).rejects.toMatchObject({ code: 'environment_unavailable' });
     await expect(connectSystem(undefined)).rejects.toMatchObject({ code: 'bad_arguments' });
   });
 
-  it("a run finds evidence for a reset, for a fault on one port, and for a fault on its clients' links", async () => {
+  it('a run finds evidence that each of its network faults took effect', async () => {
     const clients = ['app1', 'app2'].map((to) => ({ from: '@test', to }));
     const nemesis = [
       faults.connectionReset({ port: 'sql' }),

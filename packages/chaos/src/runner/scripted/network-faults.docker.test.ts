@@ -57,7 +57,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 
     testFaultsBetweenNodes(() => system, { shapes: true });
 
-    it('makes a killed service refuse the test until it is healed', async () => {
+    it('makes a killed service refuse connections from the test until the fault is healed', async () => {
       await system.inject('kill', 'n1');
       expect(await echo(open(system, 'n1'))).toBe('ECONNREFUSED');
       await system.heal();

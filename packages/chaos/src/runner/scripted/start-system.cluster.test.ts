@@ -20,7 +20,7 @@ describe.runIf(HAS_NAMESPACES)('a system in an ordinary test', () => {
   afterEach(() => system.heal());
   afterAll(() => system.stop());
 
-  it('has exactly the named links cut, and heals them one by one', async () => {
+  it('has only the named links cut, and lets each cut be healed separately', async () => {
     const first = await system.inject('partition', { between: ['app1', 'db'] });
     expect([await ask('app1', 300), await ask('app2')]).toEqual(['no answer', 200]);
     await system.inject('partition', { from: 'db', to: 'app2' });

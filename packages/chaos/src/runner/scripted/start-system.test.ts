@@ -42,7 +42,7 @@ it.each([
   await expect(system.inject(fault)).rejects.toMatchObject({ code: 'bad_arguments', message });
 });
 
-it('logs() reads through the environment if the log file lags, and also reads the log of a service that is not a node', async () => {
+it('logs() reads the logs of nodes and other services through the environment', async () => {
   const readLog = async (name: string): Promise<string> => {
     if (name === 'typo') throw new Error('no such container');
     return `${name} is up\n`;
@@ -60,7 +60,7 @@ it.each<[keyof RunningSystem & string, unknown[], string]>([
   ['inject', ['partition-halves', { between: ['n1', 'n2'] }], 'cuts only the named links'],
   ['inject', ['partition-one-way', { between: ['n1', 'n2'] }], 'cuts both directions'],
   ['inject', [partition({ on: 'all' }), 'n1'], 'ignores its option `on`'],
-])('%s works as a callback, and warns of what it ignores: %#', async (method, args, text) => {
+])('%s() warns about arguments that it ignores: %#', async (method, args, text) => {
   const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warnings.mockRestore());
   const call = (await startFake())[method] as (...given: unknown[]) => unknown;
@@ -69,7 +69,7 @@ it.each<[keyof RunningSystem & string, unknown[], string]>([
 });
 
 it.each(['partition', 'pause'])(
-  'a node that is still exiting when a %s is healed gets restarted',
+  'healing a %s restarts a node that is still exiting',
   async (fault) => {
     const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warnings.mockRestore());

@@ -28,7 +28,7 @@ afterEach(() => system.heal());
 afterAll(() => system.stop());
 
 describe('the replacements that the guide names for the toxics of Toxiproxy', () => {
-  it('`timeout` holds back data, even on the first connection, and delivers it when healed', async () => {
+  it('`timeout` holds back data until it is healed', async () => {
     await system.inject('partition', LINK);
     const socket = open(system, 'n1');
     expect([await echo(socket, 'a', SILENCE_MS), await echo(open(system, 'n2'))]).toEqual([
@@ -75,7 +75,7 @@ describe('the replacements that the guide names for the toxics of Toxiproxy', ()
     expect(await echo(open(system, 'n1'))).toBe('ECONNRESET');
   });
 
-  it('`down` refuses the very first connection, and accepts the first connection after the heal', async () => {
+  it('`down` refuses connections until it is healed', async () => {
     await system.inject('kill', 'n1');
     expect(await echo(open(system, 'n1'))).toBe('ECONNREFUSED');
     await system.heal();
@@ -95,7 +95,7 @@ describe('the link between the test and a node', () => {
     expect([await echo(open(system, 'n1'), 'x', SILENCE_MS), socket.bytesRead]).toEqual(['no answer', 0]);
   });
 
-  it('stays silent while it is cut even if the node is down, whichever fault came first', async () => {
+  it('does not answer while it is cut, even if the node is also down', async () => {
     const first = await system.inject('partition', LINK);
     await system.inject('kill', 'n1');
     expect(await echo(open(system, 'n1'), 'x', SILENCE_MS)).toBe('no answer');

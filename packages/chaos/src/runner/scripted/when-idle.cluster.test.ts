@@ -34,7 +34,7 @@ async function start(body: string, flags: readonly string[] = [], env: NodeJS.Pr
 }
 
 it.each([[['--test']], [[]]])(
-  'a failed test exits, and its node is stopped, with the flags %j',
+  'a failed test stops its node and exits (flags: %j)',
   async (flags) => {
     const { closed, output } = await start(
       `import { test } from 'node:test';
@@ -53,7 +53,7 @@ it.each([[['--test']], [[]]])(
   },
 );
 
-it('a script that waits for a signal stays alive and says so once, even if a test has started it', async () => {
+it('a script that listens for a signal stays alive, and says so once', async () => {
   const { child, closed, output } = await start(START, [], { NODE_TEST_CONTEXT: 'child-v8' });
   await vi.waitFor(() => expect(output()).toContain('stays alive'), 60_000);
   child.kill();
@@ -61,7 +61,7 @@ it('a script that waits for a signal stays alive and says so once, even if a tes
   expect(output().match(/stays alive.*listens for SIGTERM/g)).toHaveLength(1);
 });
 
-it('a script ends although a node keeps dialling a paused node, which gets every connection when it is resumed', async () => {
+it('a script ends even if one node keeps connecting to a paused node', async () => {
   // n1 dials n2 again and again, and sends the number of each connection. The queue of n2 holds two connections.
   const node = `
     const net = require('node:net');

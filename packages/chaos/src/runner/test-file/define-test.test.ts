@@ -33,12 +33,12 @@ describe('a test', () => {
     [{ nemesis: nemesis({ except: ['clock'] }) }, 15],
     [{ workload: 'list-append' as const, nodes: 1 }, 8],
     [{ workload: 'list-append' as const, nodes: 1, nemesis: ['kill'] }, 3],
-  ])('with the workload kv and the fields %j has %i clients', (fields, concurrency) => {
+  ])('chooses the number of clients for the workload kv: %j (%i clients)', (fields, concurrency) => {
     const { definition } = defineTest(TEST).with({ workload: 'kv', ...fields });
     expect(toExperiment(definition, 7)).toMatchObject({ concurrency });
   });
 
-  it('does not take longer if it leaves out some of the default faults', () => {
+  it('does not get a longer time limit by leaving out some default faults', () => {
     const { definition } = defineTest(TEST).with({ nodes: 1, nemesis: nemesis({ except: ['clock'] }) });
     expect(toExperiment(definition, 7)).toMatchObject({ timeLimitSeconds: 40 });
   });

@@ -93,7 +93,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['txn-list-append', 'local', /^list-append at strict-serializable/],
     ['txn-rw-register', 'local', /^rw-register at strict-serializable/],
     ['kafka', 'local', /both have the offset/],
-  ])('passes %s, and fails it with the bug "%s"', async (name, bug, sentence) => {
+  ])('passes the workload %s, but fails once it has the bug "%s"', async (name, bug, sentence) => {
     expect((await run(name)).results).toMatchObject({ verdict: 'valid', reasons: [] });
     const { results, history, folder } = await run(name, bug);
     expect(results.verdict).toBe('invalid');
@@ -108,7 +108,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     ['txn-rw-register', 'local', { isolation: 'read-committed' }, 'durability,convergence'],
     ['txn-rw-register', 'zero', {}, 'integrity'],
   ] as const)(
-    'is told which rule to waive if %s has the bug "%s", which only the runner rejects',
+    'is told which rule to waive if only the runner objects (workload %s, bug "%s")',
     async (name, bug, more, rules) => {
       const { results } = await run(name, bug, more);
       expect(results.verdict).toBe('invalid');
@@ -120,7 +120,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     },
   );
 
-  it('is not linearizable if it reports a written key as missing, unless the test has waived integrity', async () => {
+  it('is not linearizable if it reports a written key as missing', async () => {
     const { results } = await run('lin-kv', 'refuses');
     expect(results.linearizability.verdict).toBe('invalid');
     expect(results.remarks?.join()).not.toContain('waive');
@@ -158,7 +158,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     expect(results.remarks?.join()).not.toContain('stricter');
   });
 
-  it("has its messages per operation calculated with the runner's own reads included", async () => {
+  it("is measured in messages per operation, counting the runner's own reads as operations", async () => {
     // The node forwards each request to a service, which answers it.
     const { results } = await run('lin-kv');
     expect(describeFigures(results)[0]?.[1]).toMatch(/^2\.00 per operation/);
@@ -177,7 +177,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
     expect((await run('unique-ids', 'busy', { availability: 0.9 })).results.reasons).toEqual([]);
   });
 
-  it('survives a partition of links that it never uses, and its messages are counted', async () => {
+  it('passes despite a partition of links that it never uses', async () => {
     const action = { kind: 'partition-one', target: { prefer: 'anybody', draw: 0 } };
     const { results } = await run('unique-ids', '', withFault('unique-ids', action));
     expect(results).toMatchObject({ verdict: 'valid', faults: { installed: 1 } });
@@ -187,7 +187,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
   it.each([
     ['', 'valid'],
     ['forgets', 'invalid'],
-  ])('still has its files after a kill, with the bug "%s"', async (bug, verdict) => {
+  ])('keeps its files across a kill (bug: "%s")', async (bug, verdict) => {
     const kill = withFault('broadcast', { kind: 'kill', target: { prefer: 'anybody', draw: 0 } });
     const workload = { ...workloadOf('broadcast'), initial: { f: 'broadcast', value: -1 } };
     const { results } = await run('broadcast', bug, { ...kill, workload });

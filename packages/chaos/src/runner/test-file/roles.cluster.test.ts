@@ -5,7 +5,7 @@ import { runShop, shop } from '../environment/testing/shop.test.support.ts';
 
 describe('a system with roles', () => {
   it.runIf(hasNamespaces())(
-    'connects its clients to one role, and cuts another role off from that role',
+    'directs its clients and its faults to different roles',
     async () => {
       const { results, history } = await runShop({
         faultRoles: ['db'],
@@ -23,7 +23,7 @@ describe('a system with roles', () => {
     },
   );
 
-  it('gives no verdict if the forming step fails', async () => {
+  it('gives no verdict if system.form() fails', async () => {
     const system = shop('use');
     system.form = ([db]) => db?.run(['sh', '-c', 'echo no quorum >&2; exit 3']);
     await expect(runShop({ system, env: 'proxies' })).rejects.toMatchObject({
@@ -32,7 +32,7 @@ describe('a system with roles', () => {
     });
   });
 
-  it('ends a forming step that hangs, and stops the nodes', async () => {
+  it('stops its nodes if system.form() hangs', async () => {
     let url = '';
     const system = shop('use');
     system.form = ([db]) => new Promise(() => (url = db?.url ?? ''));

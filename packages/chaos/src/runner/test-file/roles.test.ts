@@ -44,7 +44,7 @@ describe('roles', () => {
     [{ nodes: { db: ['x'], app: ['x'] } }, 'different nodes'],
     [{ nodes: 'db=3,web' }, 'each with a role'],
     [{ clientService: 'tools' }, 'requires compose'],
-  ])('refuse %j', (fields, message) => {
+  ])('are refused if they are misconfigured: %j', (fields, message) => {
     expect(() => toExperiment({ ...test, ...fields } as TestDefinition, 1)).toThrow(message);
   });
 

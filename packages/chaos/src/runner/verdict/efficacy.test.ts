@@ -21,7 +21,7 @@ function unknownReasons(...faults: readonly (Partial<FaultWindow> & { kind: stri
 }
 
 describe('the efficacy of faults', () => {
-  it('needs an election after the leader was cut off, unless another fault may have prevented it', () => {
+  it('requires an election after the leader was cut off, unless another fault may have prevented the election', () => {
     const cut = { kind: 'partition-leader' };
     expect(unknownReasons(cut, { kind: 'kill', from: 3, to: 4 })).toEqual([
       expect.stringContaining('no other leader'),
@@ -36,7 +36,7 @@ describe('the efficacy of faults', () => {
     ]);
   });
 
-  it('counts no partition if one of them was bypassed', () => {
+  it('counts no partition as effective if traffic bypassed any partition', () => {
     const measured = { goesPast: true, bypassed: true };
     const bypassed = {
       kind: 'partition-one',

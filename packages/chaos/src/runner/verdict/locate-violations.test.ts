@@ -48,7 +48,7 @@ it.each([
   [0, 1],
   [3, 0],
 ])(
-  'waiving durability is suggested only if the lost write began before all nodes were back (write at %i s)',
+  'waiving durability is suggested only for a write that began before all nodes had restarted (write at %i s)',
   (second, remarks) => {
     const { view, at } = recordedView();
     const killAll = faultOf({

@@ -47,7 +47,7 @@ it.each<[Step[], string[]]>([
 });
 
 it.each<[Step[]]>([[['lost write']], [[]]])(
-  'a violation names the harshest faults first if the run begins with %j',
+  'a violation names the harshest faults first (steps before the faults: %j)',
   (first) => {
     const faults: Step[] = ['degrades-links', 'pauses', 'stops', 'shuts-down', 'degrades-links'];
     expect(play([...first, ...faults]).sentence).toMatch(

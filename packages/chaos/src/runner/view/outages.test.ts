@@ -121,13 +121,13 @@ it.each([
     true,
   ],
 ] as const)(
-  'the rule availability judges a period without writes inside a sequence in which %s',
+  'the rule availability judges a period without writes during a fault sequence: %s',
   (_, steps, verdict, isRemarked) => {
     expect(judge(steps)).toEqual({ verdict, isRemarked });
   },
 );
 
-it('a refused write does not end an outage, and refusals without failures are not an outage', () => {
+it('refused writes neither end an outage nor count as one', () => {
   const steps = [[12, { stopped: ['n3'] }]] as const;
   expect(judge(steps, { outcomes: [REFUSED, FAILED] }).verdict).toBe('invalid');
   expect(
@@ -135,7 +135,7 @@ it('a refused write does not end an outage, and refusals without failures are no
   ).toBe('valid');
 });
 
-it('a fault that declares that it stops its node counts as a node failure, but a fault that also moves clocks does not', () => {
+it('a fault that stops its node counts as a node failure, but a fault that moves clocks does not', () => {
   expect(judge([[12, {}]], { fault: faultOf({ nodes: ['n3'], effects: ['stops'] }) }).verdict).toBe(
     'invalid',
   );
@@ -161,7 +161,7 @@ it.each([
   [2, 'invalid'],
   [11, 'valid'],
 ])(
-  'writes that hang from second %i onwards count towards an outage, even if they succeed in the end',
+  'the time that writes hang counts towards an outage even if they succeed in the end (hanging from second %i)',
   (from, verdict) => {
     const { view, run, at } = hang(from);
     for (const process of [0, 1, 2]) at(14).complete(process, TAKEN);

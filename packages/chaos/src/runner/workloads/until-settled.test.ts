@@ -60,7 +60,7 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
   it.each<[string, Route]>([
     ['three of four', (read) => read % 4 !== 3],
     ['one of twenty', (read) => read % 20 === 0],
-  ])('find a replica that has diverged and gets %s reads', async (_, route) => {
+  ])('find a diverged replica that serves %s reads', async (_, route) => {
     expect((await run(workload, route)).verdict).toBe('invalid');
   });
 
@@ -76,7 +76,7 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
     expect(verdict).toBe('valid');
   });
 
-  it('pass in the history of an earlier release, which ends at the first right read without confirming it', async () => {
+  it('pass without confirming reads in a history from an earlier release', async () => {
     const { events, reads } = await run(workload, (read) => read === 0);
     const confirmations = 50;
     expect(reads).toBeGreaterThan(confirmations);
@@ -84,7 +84,7 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
   });
 });
 
-it('the final reads finish in time, with a valid verdict, if each of many keys is repaired by its first read', async () => {
+it('the final reads finish in time even if each of many keys is stale on its first read', async () => {
   const read = new Set<unknown>();
   const generator = gen.limit(100, ({ unique }) => ({ f: 'add', key: `k${unique()}`, value: 1 }));
   const workload = { ...workloads.set({ convergenceMs: 40_000 }), generator };

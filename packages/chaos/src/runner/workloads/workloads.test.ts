@@ -194,7 +194,7 @@ describe('a built-in workload', () => {
     ['bank', 'loses', /instead of 25/],
     ['bank', 'overdraws', /negative balance/],
     ['unique-ids', 'repeats', /generated twice/],
-  ])('%s finds a system that %s', async (name, bug, sentence) => {
+  ])('%s detects a buggy system (bug: %s)', async (name, bug, sentence) => {
     const { events, results } = await run(ALL[name], bug);
     const [{ verdict, violations, isEarly }] = results as [(typeof results)[number]];
     expect(verdict).toBe('invalid');
@@ -212,7 +212,7 @@ describe('a built-in workload', () => {
     },
   );
 
-  it('waits for a replica that lags, and reports no loss if the run ends meanwhile', async () => {
+  it('reports no loss if the run ends while it is waiting for a lagging replica', async () => {
     const workload = workloads.set({ keys: 1, convergenceMs: 600_000 });
     const added: Json[] = [];
     let reads = 0;

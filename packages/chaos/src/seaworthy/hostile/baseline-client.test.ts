@@ -60,7 +60,7 @@ describe('the baseline client', () => {
     expect(troubles).toEqual([]);
   });
 
-  it('keeps sending while responses are delayed, and counts each latency in the interval in which its request was sent', async () => {
+  it('counts each latency in the interval in which its request was sent', async () => {
     await pass(100);
     const before = client.takeInterval();
     store.delayMs = 500;

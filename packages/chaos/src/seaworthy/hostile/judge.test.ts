@@ -126,7 +126,7 @@ describe('the verdict', () => {
     expect(reasons[0]).toMatch(reason);
   });
 
-  it('applies looser latency limits if there were few requests, or if the run was short', () => {
+  it('relaxes its latency limits for a short run or a run with few requests', () => {
     expect(judgeHostile({ ...good, steps: [{ ...step, polite: waits(900, 100) }] })).toEqual([]);
     const together = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const slow = { ...together, polite: waits(900, 300) };
@@ -143,7 +143,7 @@ describe('the verdict', () => {
 });
 
 describe('the report of the overload test', () => {
-  it('has a line for each kind', () => {
+  it('has a line for each kind of misbehaving client', () => {
     const two = { ...step, kinds: [...step.kinds, ...step.kinds] };
     const kind = 'large-puts: 1,234 puts of 1 MiB; responses: done 1,000 (≤ 950 ms), busy 234 (≤ 41 ms)';
     expect(formatStep(two).split('\n')).toEqual([

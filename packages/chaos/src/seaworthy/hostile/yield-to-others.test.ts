@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers';
 import { moduleOf, NODE_FLAGS } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
-it('yielding to other processes keeps a priority that is already lower', async () => {
+it('yieldToOthers does not raise the priority of a process that already has the lowest priority', async () => {
   const program = `
     import { getPriority, setPriority } from 'node:os';
     import { yieldToOthers } from '${moduleOf(new URL('yield-to-others.ts', import.meta.url)).href}';

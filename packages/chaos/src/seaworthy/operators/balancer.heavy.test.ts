@@ -126,7 +126,7 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
     });
   });
 
-  it('a server that does not hold a backup tells the client to retry, and the server that held it reports not_found once it has ended', async () => {
+  it('a server tells the client to retry if another server holds the requested backup', async () => {
     const { servers, urlOf } = await startSite();
     const send = async (server: KvServer, method: string, path: string): Promise<Record<string, unknown>> =>
       (await (await fetch(`${urlOf(server)}/v1/backups${path}`, { method })).json()) as Record<
@@ -208,7 +208,7 @@ describe('without a majority', () => {
   });
 
   it.skipIf(spawnSync('etcdctl', ['version']).status !== 0)(
-    'etcdctl saves a snapshot, which is marked as possibly stale only after the majority is lost',
+    'a snapshot saved by etcdctl is marked as possibly stale only after the majority is lost',
     async () => {
       const slot = await startSite();
       const file = join(slot.directory, 'snapshot');

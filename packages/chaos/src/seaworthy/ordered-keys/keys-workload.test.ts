@@ -15,7 +15,7 @@ describe('the workload of ordered keys', () => {
     expect(take(1)).not.toEqual(take(2));
   });
 
-  it('has one process that watches all keys until it has reached the highest observed revision', () => {
+  it('has one process watch all keys up to the highest observed revision', () => {
     const workload = new KeysWorkload({ seed: 1, roles: ROLES, first: 0 });
     const watch = workload.next(0);
     expect(watch).toMatchObject({ f: 'watch', request: { watch: { of: { prefix: 'x/' }, since: 1 } } });

@@ -25,7 +25,7 @@ it.each(['extraWorkloads', 'besides'])(
 );
 
 it.each(['lock', 'fenced-lock'])(
-  '%s alone gets all processes, and one more that watches all keys',
+  '%s as the only workload gets all processes, plus an extra process that watches all keys',
   (workload) => {
     expect(groupsOf({ workload })).toEqual([
       ['kv', 0, 0],
@@ -34,6 +34,6 @@ it.each(['lock', 'fenced-lock'])(
   },
 );
 
-it('with a client, lock is the general workload', () => {
+it('the name lock selects the general lock workload if the test has its own client', () => {
   expect(groupsOf({ workload: 'lock', client: () => undefined })).toEqual([['lock', 9, 100]]);
 });

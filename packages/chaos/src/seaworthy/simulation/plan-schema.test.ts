@@ -59,7 +59,7 @@ describe('a plan from a file', () => {
       /plan\.json: faults\.0\.atMs: /,
     ],
     ['not a number', { ...planOf(1), seed: NaN }, /plan\.json: seed: /],
-  ])('with %s is refused', (_, given, message) => {
+  ])('is refused if it is malformed: %s', (_, given, message) => {
     expect(() => readPlan(given, 'plan.json')).toThrow(
       expect.objectContaining({ code: 'bad_arguments' }) as Error,
     );

@@ -24,12 +24,12 @@ async function draw(steer: number, workers: number): Promise<Plan[]> {
 }
 
 describe('steering', () => {
-  it('prefers plans that resemble earlier plans which reached a rare state', async () => {
+  it('prefers plans similar to those that reached a rare state', async () => {
     const ofSeven = (plans: readonly Plan[]): number => plans.filter(({ size }) => size === 7).length;
     expect(ofSeven(await draw(8, 1))).toBeGreaterThan(2 * ofSeven(await draw(1, 1)));
   });
 
-  it('chooses the same plans regardless of the order in which runs end, and never changes the plan of a seed', async () => {
+  it('chooses the same plans regardless of the order in which runs end', async () => {
     const plans = await draw(4, 1);
     expect(await draw(4, 7)).toEqual(plans);
     expect(plans).toEqual(plans.map(({ seed }) => choosePlan(seed)));

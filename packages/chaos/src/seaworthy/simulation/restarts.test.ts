@@ -51,7 +51,7 @@ it('a node that was idle serves its data without its peers, however often it res
   expect(readOn(follower)).toBe('old');
 });
 
-it('a leader that lost its majority serves its data after a restart, without the write that it could not commit', async () => {
+it('a leader that lost its majority serves only its committed data after a restart', async () => {
   const { run, leader } = await idleCluster();
   for (const node of run.world.nodes) if (node !== leader) node.crash(null);
   run.world.senderTo(leader)(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => undefined);
@@ -86,7 +86,7 @@ function indexOn({ process }: StoreNode, step: 'last' | 'durable' | 'commit' | '
 
 describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a lease', (role) => {
   it.each(['last', 'durable', 'commit', 'applied'] as const)(
-    'serves its data without its peers after crashing just as a timestamp entry reaches its %s index',
+    'serves its data alone after a crash while the time is being logged (the entry has reached the %s index)',
     async (step) => {
       const { run, [role]: node } = await clusterWithLease();
       const before = indexOn(node, 'last');
@@ -96,7 +96,7 @@ describe.each(['leader', 'follower'] as const)('an idle %s in a cluster with a l
     },
   );
 
-  it('keeps applying entries when its disk is too full to store the next apply bound', async () => {
+  it('keeps applying entries when its disk is full', async () => {
     const { run, [role]: node } = await clusterWithLease();
     const before = indexOn(node, 'last');
     node.limitDisk(0);

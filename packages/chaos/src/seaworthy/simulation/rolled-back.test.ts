@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { choosePlan } from './choose-plan.ts';
 import { simulate } from './simulate.ts';
 
-it('a killed leader that restarts from a ten-second-old copy of its disk is refused by its successor', async () => {
+it('a former leader that restarts from an old copy of its disk is refused by the new leader', async () => {
   const { violation, exercised } = await simulate(
     choosePlan(1, {
       size: 3,

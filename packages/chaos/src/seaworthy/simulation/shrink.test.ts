@@ -139,7 +139,7 @@ describe('shortening a failing schedule', () => {
     expect(plan.faults).toHaveLength(2);
   });
 
-  it('leaves a plan unchanged that is already minimal', async () => {
+  it('leaves an already minimal plan unchanged', async () => {
     const whole = planOf(1, many);
     const { plan, runs } = await shrink(failureOf(whole), (candidate) =>
       Promise.resolve(resultOf(candidate, null)),

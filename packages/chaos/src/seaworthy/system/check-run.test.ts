@@ -140,7 +140,7 @@ describe('checkRun', () => {
     ],
     ['nodes that should log and do not', { hasRaftLogs: true }, /no node logged any/],
     ['trouble', { troubles: ['the run was interrupted'] }, /interrupted/],
-  ])('gives the verdict unknown after %s', (_, more, reason) => {
+  ])('gives the verdict unknown for an inconclusive run: %s', (_, more, reason) => {
     const results = run(good, more);
     expect(results.verdict).toBe('unknown');
     expect(results.reasons.join('\n')).toMatch(reason);
@@ -178,7 +178,7 @@ describe('checkRun', () => {
     ],
     ['each kind of a group', ['membership'], ['member-remove', 'member-replace', 'member-empty']],
     ['nothing more for a family that had a member', ['partition', 'member'], []],
-  ])('checks that the requested faults took effect, and demands %s', (_, nemeses, missed) => {
+  ])('checks that the requested faults took effect: %s', (_, nemeses, missed) => {
     const more = ['partition-one-way', 'member-add'].flatMap((kind) =>
       history([10, fault('start', kind, { kind })], [11, fault('stop', kind, { kind })]),
     );
@@ -188,7 +188,7 @@ describe('checkRun', () => {
     );
   });
 
-  it('does not count failed operations as successes, and needs one success even if the minimum is 0', () => {
+  it('requires a minimum number of successful operations, and always at least one', () => {
     const events = joined(good.slice(0, -1), history([10, get(5, 'invoke')], [11, get(5, 'fail')]));
     expect(run(events, { demands: { nemeses: [], minOperations: 3 } }).reasons).toEqual([
       'only 2 operations succeeded, but at least 3 are needed; if the system is that slow, lower --rate or --min-operations',
@@ -198,7 +198,7 @@ describe('checkRun', () => {
     ]);
   });
 
-  it('marks a fault as installed once there is evidence of its effect, and drops the reason why it was indeterminate', () => {
+  it('counts a fault as having taken effect once there is evidence for it', () => {
     const seen = history(
       [1, fault('start', 'f1', { status: 'indeterminate', reason: 'no effect was observed' })],
       [2, fault('stop', 'f1', { evidence: '12 packets were dropped' })],

@@ -122,7 +122,7 @@ describe('HttpClient', () => {
     else expect(await invoke(operation)).toMatchObject({ node: 'n1', ...expected });
   });
 
-  it('records a write without a response as info, and such a read as fail', async () => {
+  it('records an unanswered write as info, and an unanswered read as fail', async () => {
     const invoke = await open([await node('n1', 'silence')], 'stay', 50);
     expect(await invoke(put)).toMatchObject({ type: 'info', error: 'timeout: no answer came in time' });
     expect(await invoke(get)).toMatchObject({ type: 'fail' });
@@ -155,7 +155,7 @@ describe('HttpClient', () => {
     expect(await invoke(get)).toMatchObject({ type: 'ok', node: 'n6' });
   });
 
-  it('keeps using a silent node with the routing "stay", and leaves it at once with "roam"', async () => {
+  it('leaves an unresponsive node sooner with the routing "roam" than with "stay"', async () => {
     const one = await node('n1', 'silence');
     const two = await node('n2', ok({ value: 'v' }));
     const stay = await open([one, two], 'stay', 30);

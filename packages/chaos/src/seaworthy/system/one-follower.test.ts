@@ -102,7 +102,7 @@ const sorted = (list: string): string[] =>
     .sort((a, b) => Number(a) - Number(b));
 
 describe('clients that can reach only one follower, and none of the advertised addresses,', () => {
-  it('can perform every operation through the library, and each append takes effect once while leaders change', async () => {
+  it('can perform every operation through the library', async () => {
     const [leader, follower, other] = await cast();
     await using client = await connect({ endpoints: endpoints.get(follower) ?? '', timeoutMs: 30_000 });
     await client.put('k', 'a');

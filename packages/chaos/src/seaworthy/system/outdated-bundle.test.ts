@@ -13,7 +13,7 @@ it.each([
   ['packages/core/src/raft/log.test.ts', false],
   ['packages/kv-server/src/page.generated.ts', false],
   ['packages/chaos/src/cli.ts', false],
-])('hasOutdatedBundle, after a change to %s, returns %s', (changed, outdates) => {
+])('hasOutdatedBundle decides whether a change to %s makes the bundle outdated (%s)', (changed, outdates) => {
   const repository = mkdtempSync(join(tmpdir(), 'seaworthy-bundle-'));
   onTestFinished(() => rmSync(repository, { recursive: true }));
   const files = ['docker/Dockerfile', 'packages/kv-server/bundle/seaworthy-server.mjs', changed];

@@ -15,7 +15,7 @@ it("Seaworthy's nemesis has two default faults that the general nemesis lacks", 
   ]);
 });
 
-it("Seaworthy's nemesis repeats kills and sequences only in a thorough run, while the general nemesis repeats them by default", async () => {
+it("Seaworthy's nemesis repeats kills and sequences only in a thorough run", async () => {
   const countsOf = async (given: Nemesis): Promise<number[]> => {
     const plan = await given.planIn?.(new Cluster(), { seed: 1, timeLimitSeconds: 120, isOpenEnded: true });
     return ['kill', 'sequence-lagging'].map(
@@ -31,7 +31,7 @@ it.each([
   [{}, true],
   [{ stopAtFirstViolation: false }, false],
 ])(
-  "with the options %o, Seaworthy's default nemesis stops the run at a lost write: %s",
+  "Seaworthy's default nemesis stops the run at a lost write unless told otherwise (options: %o, stops: %s)",
   async (options, stops) => {
     const setUp = ({ store }: Cluster): unknown => setTimeout(() => store.forget(), 20_000);
     const { experiment, results } = await run(
@@ -43,7 +43,7 @@ it.each([
   },
 );
 
-it("Seaworthy's nemesis lets clients reach a deposed leader while its monotonic clock is slow, and then resets that clock", async () => {
+it("Seaworthy's nemesis lets clients reach a deposed leader whose monotonic clock is slow", async () => {
   const slow = new Set<string>();
   let isAsked = false;
   const setUp = (cluster: Cluster): void => {

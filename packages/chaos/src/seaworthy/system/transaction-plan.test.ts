@@ -26,7 +26,7 @@ function apply(store: Map<string, string>, actions: readonly KeysAction[]): (str
 }
 
 it.each(TRANSACTION_MODELS)(
-  'a plan for a %s transaction reads and writes the same values as running its steps one by one',
+  'the plan of a transaction is equivalent to running its steps one by one: %s',
   async (model) => {
     const generator = new TransactionGenerator(model, { keys: 2, writesPerKey: 6, maxSteps: 7 });
     const random = new SeededRandom(1);

@@ -8,7 +8,7 @@ describe('a range of seeds', () => {
     ['1..1000', 1, 1000],
     [' 0 .. 4294967295'.replace('4294967295', '9'), 0, 9],
     ['4294967295', 4_294_967_295, 4_294_967_295],
-  ])('reads %j', (text, first, last) => {
+  ])('is parsed from %j', (text, first, last) => {
     expect(parseSeeds(text)).toEqual({ first, last });
     expect(countSeeds({ first, last })).toBe(last - first + 1);
   });
@@ -25,7 +25,7 @@ describe('a range of seeds', () => {
     ['1..99999999999999999999', /up to 4294967295/],
     ['5..1', /starts with the lower seed, found "5\.\.1"/],
     ['0..10000000', /at most 10000000 seeds/],
-  ])('refuses %j', (text, message) => {
+  ])('cannot be parsed from %j', (text, message) => {
     expect(() => parseSeeds(text)).toThrow(expect.objectContaining({ code: 'bad_arguments' }) as Error);
     expect(() => parseSeeds(text)).toThrow(message);
   });

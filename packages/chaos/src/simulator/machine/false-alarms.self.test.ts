@@ -50,7 +50,7 @@ it.each([false, true])('a correct binary state machine passes (snapshot in parts
   });
 });
 
-it('a state machine passes if equal states serialize to different bytes, or if a query chooses a key at random', async () => {
+it('simulate() raises no false alarm over differing snapshot bytes or a random query', async () => {
   await simulate({
     stateMachine: () => new Hidden(),
     workload: async ({ replica, random }) => {
@@ -63,7 +63,7 @@ it('a state machine passes if equal states serialize to different bytes, or if a
   });
 });
 
-it('a digest is compared instead of a JSON snapshot that differs between equal states', async () => {
+it('simulate() compares digests instead of JSON snapshots if the state machine has a digest', async () => {
   class Stamped extends Counter {
     #restores = 0;
     override snapshot(): { value: number; restores: number } {
@@ -85,7 +85,7 @@ it('a digest is compared instead of a JSON snapshot that differs between equal s
   });
 });
 
-it('a state with undefined properties passes, although a restore changes the order of its properties', async () => {
+it('simulate() passes a state whose undefined properties change order after a restore', async () => {
   interface Job {
     worker?: string | undefined;
     readonly id: number;
@@ -109,7 +109,7 @@ it('a state with undefined properties passes, although a restore changes the ord
   });
 });
 
-it('a scheduler that proposes only during its own term as leader passes', async () => {
+it('simulate() passes a scheduler that proposes only while its member is the leader', async () => {
   const terms = new Set<number>();
   await simulate({
     stateMachine: () => new Counter(),
@@ -130,7 +130,7 @@ it('a scheduler that proposes only during its own term as leader passes', async 
   expect(terms.size).toBeGreaterThan(1);
 });
 
-it('an upgrade that adds a command at a new level passes', async () => {
+it('simulate() passes an upgrade that adds a new kind of command', async () => {
   class Resettable extends Counter {
     readonly level = 2;
     override apply(amount: number): number {

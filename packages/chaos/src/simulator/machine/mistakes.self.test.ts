@@ -54,7 +54,7 @@ describe('a state machine', () => {
     expect(message).toMatch(new RegExp(HERE));
   });
 
-  it('may use UTC and an explicit locale, and may use anything if the guards are off', async () => {
+  it('may use dates in UTC and an explicit locale', async () => {
     const harmless = (): unknown => [
       new Date('2020-01-01T00:00Z').getUTCHours(),
       ['2020-01-05', 'Jan 5 2020 UTC', '5 Jan 2020 10:00 +0100', 'never'].map(Date.parse),
@@ -75,7 +75,7 @@ describe('a state machine', () => {
     ['an instance of Counter', new Counter()],
     ['an instance of Map', new Map()],
     ['Infinity', Infinity],
-  ])('whose snapshot later contains %s is reported, with the path of that value', async (what, extra) => {
+  ])('is reported if a later snapshot contains %s', async (what, extra) => {
     class Holding extends Counter {
       override snapshot(): { value: number; extra: unknown } {
         return { value: this.value, extra: this.value > 0 ? extra : null };
@@ -126,7 +126,7 @@ describe('a state machine', () => {
     expect(message).toMatch(/^An invariant changed the state .* stateMachine.value was 0, and is 1/);
   });
 
-  it("whose snapshot omits a field is reported with the field's path, unless the field is in ignoreFields", async () => {
+  it('is reported if its snapshot omits a field that is not in ignoreFields', async () => {
     class Forgetful extends Counter {
       readonly seen = new Map<number, boolean>();
       override apply(amount: number): number {
@@ -152,7 +152,7 @@ describe('a state machine', () => {
     expect(message).toMatch(/the result is 1 instead of 2\. .* #private field/);
   });
 
-  it('whose binary snapshot omits state that only a read or the digest reveals is reported', async () => {
+  it('is reported if its binary snapshot omits part of its state', async () => {
     const forgetful = (): Hidden => new Hidden({ forgets: true });
     const byRead = await failureOf({
       stateMachine: forgetful,
@@ -195,7 +195,7 @@ describe('a state machine', () => {
     ['its age, after a quiet time', 1, ({ time }, first) => time - first.time],
     ['the index, after a restore', 2, ({ index }) => index],
     ['the index, after a recovery', 3, ({ index }) => index],
-  ])('that keeps only 31 bits for %s is reported', async (_, seed, numberOf) => {
+  ])('is reported if it stores a large number in only 31 bits: %s', async (_, seed, numberOf) => {
     class Narrow {
       first: ApplyContext | null = null;
       apply(_: unknown, context: ApplyContext): void {
@@ -216,7 +216,7 @@ describe('a state machine', () => {
     ).rejects.toThrow(/apply\(\) threw .* out of range/);
   });
 
-  it('whose iteration order changes after a restore is reported only if that order affects a result', async () => {
+  it('is reported if a restore changes its iteration order in a way that affects a result', async () => {
     const machine = (matters: boolean) => () => ({
       items: new Map<string, number>(),
       apply(key: number): unknown {
@@ -240,7 +240,7 @@ describe('a state machine', () => {
     await simulate({ stateMachine: machine(false), workload, seeds: 1, durationMs: 3_000 });
   });
 
-  it('whose restore adds to the existing state is reported', async () => {
+  it('is reported if its restore() adds to the existing state', async () => {
     class Merging extends Counter {
       override restore({ value }: { value: number }): void {
         this.value += value;
@@ -250,7 +250,7 @@ describe('a state machine', () => {
     expect(message).toContain('restore() must replace the whole state');
   });
 
-  it('whose snapshot reads the state only after an await is reported', async () => {
+  it('is reported if its snapshot() reads the state only after an await', async () => {
     class Late extends ByteCounter {
       override async *snapshot(): AsyncIterable<Uint8Array> {
         await Promise.resolve();
@@ -264,7 +264,7 @@ describe('a state machine', () => {
     expect(property).toBe('snapshot');
   });
 
-  it('whose new release has no default for a new field is reported, and the message names that cause', async () => {
+  it('is reported if its new release has no default for a new field', async () => {
     class Extended extends Counter {
       resets = 0;
       override snapshot(): { value: number; resets: number } {
@@ -279,14 +279,14 @@ describe('a state machine', () => {
     expect(message).toContain('is nothing instead of 0. The snapshot may be of the previous release');
   });
 
-  it('whose previous release receives a new kind of command is reported, and the message names that cause', async () => {
+  it('is reported if its previous release receives a new kind of command', async () => {
     const { message } = await failureOf({ ...counter, upgradeFrom: doing(() => assert.fail('unknown')) });
     expect(message).toContain(
       'This member runs the previous release. Propose a new kind of command with the level',
     );
   });
 
-  it('whose new release answers an old command differently is reported', async () => {
+  it('is reported if its new release answers an old command differently', async () => {
     class Doubling extends Counter {
       override apply(amount: number): number {
         return super.apply(2 * amount);
@@ -374,12 +374,12 @@ describe('a workload', () => {
       },
       /loops without waiting/,
     ],
-  ])('that %s is reported', async (_, workload, expected) => {
+  ])('is reported if it %s', async (_, workload, expected) => {
     expect((await failureOf({ ...counter, workload })).message).toMatch(expected);
   });
 });
 
-it('simulate() shrinks a failing run to a minimal one, which can be replayed by its seed or by its plan', async () => {
+it('simulate() shrinks a failing run to a minimal run that can be replayed', async () => {
   const options = {
     ...counter,
     invariants: { 'stays small': ({ value }: Counter) => value < 3 },

@@ -103,7 +103,7 @@ it('a run resumes its faults once a missing write has appeared', async () => {
   expect(results.faults.windows.length).toBeGreaterThan(6);
 });
 
-it('a run is repeated with all its faults if a missing write appears only after it has ended the faults early', async () => {
+it('a run that stopped its faults for a missing write is repeated in full if the write appears later', async () => {
   let system = losingOne('set', 28_000);
   let kills = 0;
   const setUp = (cluster: Cluster): void => {
@@ -133,7 +133,7 @@ it('a run continues its faults if one of the replicas behind a load balancer has
   expect(results.reasons).toEqual([]);
 });
 
-it('a run accepts lagging replicas behind a load balancer, and delays only a few faults for them', async () => {
+it('a run accepts lagging replicas behind a load balancer', async () => {
   const [primary, replica] = [new MemoryStore('set'), new MemoryStore('set')];
   let reads = 0;
   const answer = (operation: Operation): Outcome => {

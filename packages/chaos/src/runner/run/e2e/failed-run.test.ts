@@ -91,7 +91,7 @@ const ENDINGS: Readonly<Record<string, Parameters<typeof tickets>[1]>> = {
 };
 
 describe.each(Object.entries(ENDINGS))('a run with %s', (_, ending) => {
-  it('reports both its violation and the error, and so does analyze', async () => {
+  it('reports both its violation and the error, even when it is analyzed again', async () => {
     const test = tickets(true, ending);
     const { folder, experiment, results } = await runInMemory(test);
     expect(summarize(experiment, results, '')).toMatch(/^INVALID[^]*sold twice[^]*oops/m);

@@ -104,7 +104,7 @@ describe('a run is inconclusive', () => {
     );
   });
 
-  it('if a nemesis ignores its signal; that nemesis can then no longer start a node', async () => {
+  it('if a nemesis ignores its abort signal', async () => {
     let kept: Environment | undefined;
     const nemesis = nemesisOf(({ environment }) => ((kept = environment), never()));
     expect((await unknownReasonsOf(run({ nemesis, ...SHORT }))).join()).toMatch(
@@ -156,7 +156,7 @@ it("the former names of an experiment's fields still work", async () => {
 });
 
 describe('a run fails with a typed error', () => {
-  it('if a read returns an object; such a run cannot be analyzed later either', async () => {
+  it('if a read returns an object', async () => {
     const invoke = (): Promise<unknown> => Promise.resolve({ type: 'ok', value: { rows: [] } });
     let cluster: FakeCluster;
     let directory = '';
@@ -193,7 +193,7 @@ describe('a run fails with a typed error', () => {
     });
   });
 
-  it.each(['start', 'stop'] as const)('if %s of the environment never returns', async (method) => {
+  it.each(['start', 'stop'] as const)("if the environment's %s() never returns", async (method) => {
     await expect(run(SHORT, (cluster) => (cluster[method] = never))).rejects.toMatchObject({
       code: 'no_answer',
       message: expect.stringContaining(`environment.${method}() did not return`) as string,
@@ -213,7 +213,7 @@ describe('a run fails with a typed error', () => {
 });
 
 describe('a run', () => {
-  it('stops its environment if the option command throws', async () => {
+  it('stops its environment if the `command` callback throws', async () => {
     const stop = vi.fn(() => Promise.resolve());
     const command = (): never => {
       throw new Error('no command');
@@ -222,7 +222,7 @@ describe('a run', () => {
     expect(stop).toHaveBeenCalledOnce();
   });
 
-  it('calls finalCheck even if its environment has no stop', async () => {
+  it('calls finalCheck even if its environment has no stop() method', async () => {
     const finalCheck = vi.fn(() => Promise.resolve([]));
     await expect(
       run({ finalCheck }, (cluster) => Object.assign(cluster, { stop: undefined })),
@@ -236,7 +236,7 @@ describe('a run', () => {
     expect(warnings()).toEqual([]);
   });
 
-  it('warns of a fault without evidence, and of a fault record that the history file cannot hold', async () => {
+  it('warns of a malformed fault record and of a fault without evidence', async () => {
     const warnings = collectWarnings();
     const fault = { id: 'f', kind: 'mine', nodes: [], description: 'mine', status: 'installed' } as const;
     const nemesis = nemesisOf(async ({ recorder }) => {
@@ -255,7 +255,7 @@ describe('a run', () => {
     expect((await analyzeRun(folder)).results.verdict).toBe(results.verdict);
   });
 
-  it('continues past the time limit if its nemesis has overtime', async () => {
+  it('lets a nemesis with `overtimeMs` continue past the time limit', async () => {
     let wasAborted: boolean | undefined;
     const late = nemesisOf(async ({ elapsedMs, signal }) => {
       await untilInVirtualTime('300 ms of the run to pass', () => elapsedMs() > 300);
@@ -265,7 +265,7 @@ describe('a run', () => {
     expect(wasAborted).toBe(false);
   });
 
-  it('may lack a planned kind of fault if it was stored by an older release that did not demand every kind', async () => {
+  it('from an older release is not required to have injected every planned kind of fault', async () => {
     const fault = { id: 'f1', kind: 'kill', nodes: [], description: '', status: 'installed' } as const;
     const kill = nemesisOf(async ({ recorder }) => (recorder.startFault(fault), recorder.stopFault(fault)));
     const { folder, experiment, results } = await run({ nemesis: { ...kill, names: ['kill', 'pause'] } });
@@ -291,7 +291,7 @@ describe('a run', () => {
     ]);
   });
 
-  it('shows the command that it was given, even after analyze, and shows none if it was given none', async () => {
+  it('shows a command for running it again only if it was given one', async () => {
     const plain = await run({});
     expect(await readFile(plain.folder.file('report'), 'utf8')).toContain('"command":null');
     const { folder } = await run({}, undefined, { command: ({ name }) => `node test.mjs ${name}` });

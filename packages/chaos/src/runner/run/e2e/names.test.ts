@@ -121,7 +121,7 @@ it.each([
   ['stuck', 'invalid'],
   ['unfelt', 'unknown'],
 ] as const)(
-  'a %s system is %s, whatever its faults, operations and checker are called',
+  'the names of faults, operations and checkers do not affect the verdict: %s system (%s)',
   async (behaviour, verdict) => {
     const plain = await judge(PLAIN, behaviour);
     expect(plain.verdict).toBe(verdict);

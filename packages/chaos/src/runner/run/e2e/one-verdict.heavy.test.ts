@@ -86,7 +86,7 @@ describe('the live run, analyze, checkRun and check', () => {
     it.each([
       ['valid', false],
       ['invalid', true],
-    ])('agree that a store is %s (loses all data in a fault: %s)', async (verdict, forgets) => {
+    ])('agree on the verdict %s (the store loses all data in a fault: %s)', async (verdict, forgets) => {
       const outcome = await run(workload, forgets);
       const live = { verdict, reasons: outcome.results.reasons };
       expect(outcome.results).toMatchObject(live);
@@ -102,7 +102,7 @@ describe('the live run, analyze, checkRun and check', () => {
       'its second half, of an older release',
       (events) => asOfOlderRelease(events).slice(0, events.length >> 1),
     ],
-  ])('never report a history as valid if it lacks %s', async (_, edit) => {
+  ])('never report an incomplete history as valid (missing: %s)', async (_, edit) => {
     const outcome = await run(workloads.register(), false);
     await rewrite(outcome, edit);
     const stored = await readFile(outcome.folder.file('results'), 'utf8');
@@ -116,7 +116,7 @@ describe('the live run, analyze, checkRun and check', () => {
 describe('analyze', () => {
   const fromZero = { ...workloads.register(), checker: linearizable(startingAt(register, 0)) };
 
-  it("refuses a run whose custom checker only resembles the built-in checker, and keeps the run's results", async () => {
+  it('refuses a run whose custom checker only resembles the built-in checker', async () => {
     const { folder, results } = await run(fromZero, false);
     await expect(analyzeRun(folder)).rejects.toThrow('pass its test file as --test');
     expect(results.verdict).toBe('invalid');
@@ -131,7 +131,7 @@ describe('analyze', () => {
     await expect(analyzeRun(outcome.folder)).rejects.toThrow('pass its test file as --test');
   });
 
-  it('keeps the verdict of an older run that lacks the data which a rule needs', async () => {
+  it('keeps the verdict of an older run that recorded too little data for a rule', async () => {
     const store = new MemoryStore('lock');
     const client = clientOf((_, operation) => store.apply(operation));
     const outcome = await runInMemory({
@@ -158,7 +158,7 @@ it('analyze does not check logs that the run did not check', async () => {
 it.each([
   [true, 'unknown'],
   [false, 'valid'],
-])('if the nodes started with old data, a store (loses data: %s) is %s', async (forgets, verdict) => {
+])('a run does not blame lost data on nodes that started with old data (data lost: %s, verdict: %s)', async (forgets, verdict) => {
   const [store, cluster] = [new MemoryStore('set'), await FakeCluster.create()];
   onTestFinished(() => cluster.remove());
   const outcome = await runInMemory({

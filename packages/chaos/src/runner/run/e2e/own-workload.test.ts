@@ -43,7 +43,7 @@ it('a run whose generator ends early is conclusive', async () => {
   expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
 });
 
-it('a run that is interrupted between its final operations is not judged by them', async () => {
+it('a run ignores its final operations if it is interrupted partway through them', async () => {
   const interrupt = new AbortController();
   const pause = () => (interrupt.abort(), { waitMs: 1 });
   const { results } = await run(
@@ -61,7 +61,7 @@ it('a run that is interrupted between its final operations is not judged by them
   expect(results.verdict).toBe('unknown');
 });
 
-it('a run announces a skipped fault at once, and does not report a recovery that it did not wait for', async () => {
+it('a run announces a skipped fault at once', async () => {
   const interrupt = new AbortController();
   const nemesis: Experiment['nemesis'] = {
     names: [],

@@ -57,7 +57,7 @@ function watch(cluster: Cluster, look: () => void): void {
 }
 
 describe('the plan of a run with a time limit', () => {
-  it('fills the time after the goals with as many rounds as fit, and the seed determines these rounds', async () => {
+  it('fills its remaining time with rounds that the seed determines', async () => {
     const { plan, rounds } = await planOf();
     expect(plan.faults.slice(-rounds.length)).toEqual(rounds);
     expect(rounds.length).toBeGreaterThan(250);
@@ -65,7 +65,7 @@ describe('the plan of a run with a time limit', () => {
     expect((await planOf({}, { seed: 2 })).rounds).not.toEqual(rounds);
   });
 
-  it('draws subsets of the kinds, sizes on a logarithmic scale, and the leader for half of the strikes', async () => {
+  it('varies the kinds, sizes and targets of the faults in its rounds', async () => {
     const { rounds, strikes } = await planOf();
     const shareOf = <Item>(items: readonly Item[], test: (item: Item) => boolean): number =>
       items.filter(test).length / items.length;
@@ -123,7 +123,7 @@ describe('the plan of a run with a time limit', () => {
     expect(plan.faults.filter(({ action }) => action.kind === 'kill').length).toBeGreaterThan(100);
   });
 
-  it('builds a listed `random-round` from the other listed faults, or from the default faults if no others are listed', async () => {
+  it('builds `random-round` from the other faults that the test lists, if there are any', async () => {
     expect((await planOf({ faults: ['random-round', 'pause'] })).kinds).toEqual(['pause']);
     expect((await planOf({ faults: ['random-round'] })).kinds).toEqual([
       'clock',
@@ -145,7 +145,7 @@ describe('a random round', () => {
     expect(cluster.isWhole).toBe(true);
   });
 
-  it.each([3, 5])('leaves a majority of %i nodes connected if the test needs that', async (size) => {
+  it.each([3, 5])('keeps a majority connected in a cluster of %i nodes if the test requires a majority', async (size) => {
     const { plan, rounds } = await planOf({}, { keepsMajority: 'it has no disk' }, size);
     const counts = new Set<number>();
     let isPausedAndCut = false;
@@ -162,7 +162,7 @@ describe('a random round', () => {
     expect(isPausedAndCut).toBe(true);
   });
 
-  it('accepts in-memory replicas that copy their data after a restart, if the test kills only single nodes', async () => {
+  it('passes replicas that keep their data only in memory if the test kills only single nodes', async () => {
     let copies = new Set<string>();
     const setUp = (cluster: Cluster): void => {
       copies = new Set(['n1', 'n2', 'n3']);
@@ -200,7 +200,7 @@ describe('a random round', () => {
     expect(results.faults.windows.at(-1)?.description).toMatch(/^random .*pauses.*partitions/);
   });
 
-  it('is shrunk by removing one kind of strike at a time, until one kind is left', async () => {
+  it('is shrunk by removing one kind of fault at a time', async () => {
     const { rounds } = await planOf();
     const round = rounds.find(({ action }) => Object.keys(action.strikes).join() === 'kill,pause') as Round;
     const simpler = simplerThan(candidateOf([{ ...round, lastedMs: 10_000 }]));
@@ -213,7 +213,7 @@ describe('a random round', () => {
   });
 });
 
-it('a thorough run ends after fifteen minutes even if restarts are slow, and stores the rounds that it has played', async () => {
+it('a thorough run ends after fifteen minutes even if restarts are slow', async () => {
   const setUp = (cluster: Cluster): void => {
     const restart = cluster.restart.bind(cluster);
     cluster.restart = (node) => new Promise((resolve) => setTimeout(() => resolve(restart(node)), 3000));

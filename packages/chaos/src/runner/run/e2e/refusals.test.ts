@@ -19,7 +19,7 @@ it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
   ['a new number each time', (count) => count, {}, []],
   ['true and false in turn', (count) => count % 2 === 0, {}, []],
 ])(
-  'a strict test checks for undeclared refusals when its last writes answer %s',
+  'a strict test decides whether the answers to its last writes are undeclared refusals: %s',
   async (_, answerTo, fields, codes) => {
     let count = 0;
     const { results } = await runInMemory({
@@ -46,7 +46,7 @@ it.each<[string, string, Fails, Partial<Workload>]>([
     (count, _, hadFault) => hadFault && count % 4 === 0,
     declared,
   ],
-])('a run that ends with refusals %s is %s', async (_, verdict, fails, fields) => {
+])('a run that ends with refused writes gets the right verdict: refusals %s (%s)', async (_, verdict, fails, fields) => {
   let [count, hadFault] = [0, false];
   const answer = (node: string): Outcome =>
     fails(++count, node, hadFault) ? { type: 'fail' } : { type: 'ok', value: count < 20 };

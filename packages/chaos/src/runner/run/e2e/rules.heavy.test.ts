@@ -66,7 +66,7 @@ describe('the rule convergence', () => {
     [['liveness'], 'unknown', 'n3 served reads before'],
     [['convergence'], 'valid', ''],
   ] as const)(
-    'judges a node that no longer serves reads, with %j waived, as %s',
+    'judges a node that no longer serves reads (waived rules: %j, verdict: %s)',
     async (waive, verdict, reason) => {
       let isBroken = false;
       const client = setWith('n3', (value) => (isBroken ? READ_ONLY : { type: 'ok', value }));
@@ -98,7 +98,7 @@ describe('the rule convergence', () => {
     expect(reads).toEqual([1]);
   });
 
-  it('is inconclusive if the answers may differ only in node-specific details, unless the test waives the rule', async () => {
+  it('is inconclusive if the answers may differ only in node-specific details', async () => {
     const fields = { workload: own(() => []), client: clientOf((node) => ({ type: 'ok', value: { node } })) };
     expect((await runInMemory(fields)).results.reasons).toEqual([
       expect.stringContaining('or waive convergence'),
@@ -236,7 +236,7 @@ describe('the rule crashes', () => {
   it.each([
     [[], 'invalid'],
     [['crashes'], 'valid'],
-  ] as const)('shows a crash with the end of its log: waiving %j, the run is %s', async (waive, verdict) => {
+  ] as const)("shows a crash with the end of the node's log (waived rules: %j, verdict: %s)", async (waive, verdict) => {
     const { experiment, results, folder } = await runInMemory({ ...fields(), waive });
     expect(results.verdict).toBe(verdict);
     expect(summarize(experiment, results, '')).toMatch(
@@ -255,7 +255,7 @@ describe('the rule crashes', () => {
 describe('the rule durability', () => {
   const onlyWrites = ({ value }: Operation): boolean => (value as string[][]).every(([f]) => f !== 'r');
 
-  it('finds lost commits even if the isolation level allows them, and dates each loss by its write', async () => {
+  it('finds lost commits even if the isolation level allows such losses', async () => {
     const store = new MemoryStore('list-append');
     const client = clientOf((_, operation) =>
       onlyWrites(operation) ? { type: 'ok', value: operation.value } : store.apply(operation),
@@ -277,7 +277,7 @@ describe('the rule durability', () => {
     expect(results.firstViolationSeconds).toBeLessThan(faultAt / 1e9);
   });
 
-  it('counts but allows the losses of a set if the test waives the rule', async () => {
+  it('counts the lost elements of a set without failing the run if the rule is waived', async () => {
     const store = new MemoryStore('set');
     const nemesis = faultAfter(200, () => store.forget());
     const client = clientOf((_, operation) => store.apply(operation));

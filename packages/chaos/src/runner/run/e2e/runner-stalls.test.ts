@@ -46,7 +46,7 @@ it.each([
   },
 );
 
-it('a run does not excuse an outage during which a synchronous client blocks the runner in every call', async () => {
+it('a run does not excuse an outage just because a synchronous client blocked the runner', async () => {
   const { block } = prepareStall();
   let since = 0;
   const refuses = ({ down }: Cluster): boolean => {
@@ -114,7 +114,7 @@ it.each([
   [true, 1, 'unknown'],
   [false, 1, 'invalid'],
 ])(
-  'if the runner stalls (%s), a timeout under `availability: %i` makes the run %s',
+  'a stall of the runner makes a timeout inconclusive (stalled: %s, required availability: %i, verdict: %s)',
   async (stalls, availability, verdict) => {
     const { stall } = prepareStall();
     const store = new MemoryStore('register');

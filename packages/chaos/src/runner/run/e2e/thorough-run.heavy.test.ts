@@ -21,7 +21,7 @@ async function planOf(timeLimitSeconds: number, faults?: string[]): Promise<Faul
   return (await thorough(faults).nemesis?.planIn?.(new Cluster(), parameters)) as FaultPlan;
 }
 
-it('a thorough run passes a correct cluster, and reports that its workload was too slow for a long lag', async () => {
+it('a thorough run passes a correct cluster and lists what it could not exercise', async () => {
   const { results } = await run({}, { ...thorough(), ratePerSecond: 2 });
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
@@ -30,7 +30,7 @@ it('a thorough run passes a correct cluster, and reports that its workload was t
   ]);
 });
 
-it('a thorough run raises the rate until a node has missed more writes than etcd keeps', async () => {
+it('a thorough run raises the write rate until a node lags far behind', async () => {
   const { results } = await run({}, { ...thorough(['sequence-catch-up']), ...limited(5) });
   expect(results.verdict).toBe('valid');
   expect(results.exposure?.notExercised.join()).not.toContain('long lag');
@@ -48,7 +48,7 @@ it('a thorough run finds a cluster that elects no second leader while a node is 
   expect(results.reasons.join()).toContain('tolerates: 1');
 });
 
-it("sequence-clock-restarts does not count if a restart corrects the node's clock", async () => {
+it("sequence-clock-restarts leaves the run inconclusive if a restart corrects the node's clock", async () => {
   const fields = { ...thorough(['sequence-clock-restarts']), ...limited(5) };
   const setUp = (cluster: Cluster): void => {
     const restart = cluster.restart.bind(cluster);
@@ -90,7 +90,7 @@ it('a thorough run keeps a fault on a minority of nodes active until the system 
   expect(hasRecovered).toBe(true);
 });
 
-it('a thorough run ends at its time limit, stores only the faults that it has played, and names its unmet goals', async () => {
+it('a thorough run ends at its time limit even if some goals are unmet', async () => {
   const begin = performance.now();
   const { results, folder } = await run({}, { ...thorough(), ...limited(15) });
   const stored = JSON.parse(readFileSync(folder.file('plan'), 'utf8')) as FaultPlan;

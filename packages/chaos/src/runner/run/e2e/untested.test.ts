@@ -30,7 +30,7 @@ it.each<[string, string, Partial<Experiment>, ((cluster: Cluster) => unknown)?]>
   },
 );
 
-it('the summary names the faults that were skipped or had no effect, unless a later attempt succeeded', () => {
+it('the summary names the faults that never took effect in any attempt', () => {
   const { view, run: start, at } = recordedView();
   const faults = [
     faultOf({ id: 'f1', kind: 'kill' }),

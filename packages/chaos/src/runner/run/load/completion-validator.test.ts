@@ -56,7 +56,7 @@ describe('what a client returns', () => {
     );
   });
 
-  it.each([1, 'OK', { rowCount: 1 }])('is not mistaken for a refused cas: %o', (value) => {
+  it.each([1, 'OK', { rowCount: 1 }])('is rejected, rather than treated as a failed comparison, if a cas returns %o', (value) => {
     expect(() => validator().validate(CAS, { type: 'ok', value })).toThrow(
       mistake(/cas r \[1,2\]: expected true or/),
     );
@@ -69,7 +69,7 @@ describe('what a client returns', () => {
     },
   );
 
-  it("is recorded with the result of a write and any extra fields, but cannot overwrite the operation's own fields", () => {
+  it("may add extra fields to the record, but cannot overwrite the operation's own fields", () => {
     const returned = { f: 'put', key: 'other', process: 1, type: 'ok', value: ['OK', { rows: 1 }], shard: 2 };
     expect(recorded(WRITE, returned)).toMatchObject({
       ...WRITE,
@@ -86,7 +86,7 @@ describe('what a client returns', () => {
     expect(recorded(WRITE, returned)).toMatchObject({ error: 'reset', node: '1', revision: 12, id: '1n' });
   });
 
-  it.each([READ, CAS])('may lack the value of a $f sometimes, but not always', (invocation) => {
+  it.each([READ, CAS])('may omit the value of a $f, unless it omits the value every time', (invocation) => {
     const checked = validator();
     checked.validate(invocation, { type: 'ok' });
     checked.validate(invocation, { type: 'ok', value: undefined });

@@ -109,6 +109,6 @@ it('the comparer compares only once if the nodes agree immediately', async () =>
   expect((await compareSpread(() => false)).answers).toEqual(['early right']);
 });
 
-it('the comparer demands fewer confirming reads once many differences have proved temporary', async () => {
+it('the comparer spends less time confirming each difference after many differences have proved temporary', async () => {
   expect((await compareSpread((read) => read === 0, 150)).seconds).toBeLessThan(90);
 });

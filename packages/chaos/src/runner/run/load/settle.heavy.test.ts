@@ -91,7 +91,7 @@ it.each<[string, string, Partial<Workload>]>([
   ['`done`', 'valid', { done }],
   ['that it has no background work', 'invalid', { done: 'acknowledged' }],
 ])(
-  'a slow system whose strict test declares %s is judged %s, both live and from the stored run',
+  'a strict test of a slow system is judged by what it declares: %s (%s)',
   async (_, verdict, fields) => {
     const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
       strict: true,
@@ -104,7 +104,7 @@ it.each<[string, string, Partial<Workload>]>([
 );
 
 it.each([2, 4, 5])(
-  'the runner does not accept the final reads if one in %i goes to a replica that lacks a write',
+  'the runner reports a write that is missing from one in %i final reads',
   async (every) => {
     let reads = 0;
     const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
@@ -114,7 +114,7 @@ it.each([2, 4, 5])(
   },
 );
 
-it('the runner does not accept final operations that sometimes lack a write, even if they are not declared as reads', async () => {
+it('the runner reports a write that is sometimes missing from final operations that are not declared as reads', async () => {
   let reads = 0;
   const { results } = await runShop(() => 0, 'audit', undefined, {}, { isStale: () => ++reads % 3 > 0 });
   expect(results.reasons).toEqual(['orders: 7 is not charged.']);
@@ -132,7 +132,7 @@ it('the runner accepts the final reads once the replica that lacked a write has 
 it.each([
   ['more than the first', [1, 3]],
   ['something after an empty first one', [0, 3]],
-])('the runner joins the results of a drain whose second round gives %s', async (_, sizes) => {
+])('the runner joins the results of two drain rounds (the second round returns %s)', async (_, sizes) => {
   const orders: Json[] = [];
   const { results } = await runInMemory({
     workload: {
@@ -159,7 +159,7 @@ it('a drain whose results cannot be joined needs convergenceMs', async () => {
 });
 
 it.each(['read', 'audit', 'drain'])(
-  'the runner calls a checker only once if a further %s shows nothing new',
+  'the runner does not call a checker again if repeating the final %s shows nothing new',
   async (f) => {
     const checker = vi.fn(allAreCharged);
     expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
@@ -167,7 +167,7 @@ it.each(['read', 'audit', 'drain'])(
   },
 );
 
-it('a run is inconclusive if the reads change and the checker gives different answers for the same history', async () => {
+it('a run is inconclusive if its checker gives different answers for the same history while the system settles', async () => {
   const answers = [['1 was charged twice.'], ['2 is not charged.']];
   const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
   expect([results.verdict, results.reasons]).toEqual([
@@ -178,7 +178,7 @@ it('a run is inconclusive if the reads change and the checker gives different an
   expect(finals.map(({ value }) => value)).toEqual([[]]);
 });
 
-it('a lasting violation from one checker counts even if another checker gives different answers for the same history', async () => {
+it('a violation from one checker counts even if another checker gives inconsistent answers', async () => {
   let calls = 0;
   const erratic = (): string[] => (calls++ === 0 ? [] : ['this was seen before.']);
   const late: Delay = (order) => (order === 7 ? Infinity : 5000);
@@ -193,7 +193,7 @@ it("the reads that confirm a late answer do not exceed the test's rate", async (
   expect(Math.min(...times.slice(1).map((time, at) => time - (times[at] ?? 0)))).toBeGreaterThan(49);
 });
 
-it('the runner waits longer while a backlog is shrinking', async () => {
+it('the runner keeps waiting while a backlog is shrinking', async () => {
   expect(await reasonsOf((order) => 1000 * order)).toEqual([]);
 });
 

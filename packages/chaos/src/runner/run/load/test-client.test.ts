@@ -44,7 +44,7 @@ it('each TestClient is opened at the start, with its routing and its own node fi
   ]);
 });
 
-it('a TestClient is kept after a failure, and only one client runs setup and teardown', async () => {
+it('a TestClient is reused after a failed operation', async () => {
   const { pool, opened, calls } = await open();
   const get = { f: 'get', key: 'k' };
   await expect(pool.invoke(0, get, NEVER)).rejects.toThrow('no answer');

@@ -38,7 +38,7 @@ describe('the connections of a client', () => {
     expect(runner.isLimitedByGenerator).toBe(true);
   });
 
-  it('are replaced after a throw or a timeout, and only a write that was already sent gets an unknown outcome', async () => {
+  it('are replaced after an exception or a timeout', async () => {
     const invokes = [refuse, () => new Promise<never>(() => undefined), refuse, undefined, ok];
     const client: Client = () => ({ invoke: invokes.shift() ?? refuse() });
     const generator = ['write', 'write', 'peek', 'write', 'write', 'write'].map((f) => ({ f }));
@@ -104,7 +104,7 @@ describe('a custom workload', () => {
     );
   });
 
-  it('is judged by checker functions over its operations, but only if its final reads were made', async () => {
+  it('is judged by its checker functions only if its final reads were made', async () => {
     const workload = defineWorkload({
       name: 'own',
       generator: ({ unique }) => ({ f: 'add', key: 'k', value: unique() }),

@@ -47,7 +47,7 @@ it.each([
   });
 });
 
-it('a node that never answers ends the run with the error of its status', async () => {
+it('a run fails with the error of the status call if a node never answers', async () => {
   expect(await run('sleep 600', 300)).toMatchObject({
     code: 'environment_failed',
     message: expect.stringContaining('n1 did not come up: it does not answer status (no quorum)') as unknown,

@@ -83,7 +83,7 @@ describe('ClusterMonitor', () => {
     expect(stale()).toMatchObject([{ node: 'n1', term: 1, at: writtenAt }]);
   });
 
-  it('treats the later of two claimants as the leader in a system without terms', async () => {
+  it('treats the latest node to claim leadership as the leader in a system without terms', async () => {
     const leaders = ['n1'];
     const { watcher } = setUp(async (node) => ({
       node,
@@ -97,7 +97,7 @@ describe('ClusterMonitor', () => {
     await watcher.stop();
   });
 
-  it('notes no failover when the later of two claimants without terms misses a poll', async () => {
+  it('records no failover when the newer of two self-declared leaders misses a poll', async () => {
     const roles = new Map([['n1', 'leader']]);
     const { watcher, recorder } = setUp((node) => {
       const role = roles.get(node);

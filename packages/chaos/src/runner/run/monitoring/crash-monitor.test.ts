@@ -104,7 +104,7 @@ describe('an exit that the environment reports', () => {
     expect(exits('n1', { signal: 'SIGKILL' })).toBe(true);
   });
 
-  it('is not a crash while a fault that ran a program on the node is still active, since the node may be draining', async () => {
+  it('is not a crash during a fault that ran a program on the node', async () => {
     const { exits, environment, recorder } = setUp();
     const fault = { id: 'f1', kind: 'deploy', nodes: ['n1'], description: '', status: 'installed' } as const;
     await environment.actions?.('n1').run(['kill', '1']);
@@ -149,7 +149,7 @@ describe('an environment that only has `fate`', () => {
     expect(said()).toEqual(['n2 exited with code 134']);
   });
 
-  it('is asked before a kill and after a restart', async () => {
+  it('is checked for exits before a kill and after a restart', async () => {
     const { environment, codes, said } = await setUp();
     codes.set('n1', 1);
     await environment.kill('n1');

@@ -59,7 +59,7 @@ describe('Progress', () => {
     expect(progress.line()).toContain('| 0/s | leader n2, term 3 | no fault');
   });
 
-  it('estimates the time left by assuming that a restart of all nodes takes as long as the set-up', () => {
+  it('assumes in its time estimate that restarting all nodes takes as long as the set-up', () => {
     const { progress, recorder, advance } = setUp();
     progress.lacksGaps = true;
     progress.plan = ['latency', ...Array<string>(20).fill('kill-all')].map((kind, at) => ({
@@ -110,7 +110,7 @@ describe('Progress', () => {
     expect(progress.line()).toMatch(/^convergence \|/);
   });
 
-  it('redraws one status line on a terminal, truncated to its width, and keeps the lines that were printed', async () => {
+  it('redraws a single status line on a terminal without erasing printed lines', async () => {
     const { progress, written } = setUp(true);
     progress.start();
     await untilInVirtualTime('a progress line', () => written.length > 0);

@@ -13,7 +13,7 @@ function guarded<Own extends object>(own: Own): { environment: Environment & Own
 }
 
 describe('a guarded environment', () => {
-  it('gives up on calls to the system that ignore their signal, and names the calls that never returned', async () => {
+  it('gives up on calls to the system that ignore their abort signal', async () => {
     const { environment, guard } = guarded({
       system: { status: never, look: never, members: { list: never } },
     });

@@ -73,7 +73,7 @@ const needing =
     ids.every((id) => idsOf(plan).includes(id));
 
 describe('shrinking a failed run', () => {
-  it('starts from the fault at the violation, and ends with a plan and its measured rate', async () => {
+  it('first tries the fault at which the violation occurred', async () => {
     const again = system(needing('f10'));
     let text = '';
     const output = { write: (line: string) => void (text += line) };
@@ -108,13 +108,13 @@ describe('shrinking a failed run', () => {
     });
   });
 
-  it('does not conclude from two passes that a fault is needed', async () => {
+  it('does not discard a shorter plan just because it passed twice', async () => {
     let passes = 0;
     const again = system((plan) => needing('f9')(plan) && (kindsOfIds(plan).length > 1 || ++passes > 2));
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { maxRuns: 60 })).plan)).toEqual(['f9']);
   });
 
-  it('repeats a fault that seldom shows the bug until most runs fail, and succeeds in eight of ten searches', async () => {
+  it('repeats a fault that seldom triggers the bug until the plan fails in at least half of its runs', async () => {
     const chancesOf = (plan: FaultPlan): string[] => idsOf(plan).filter((id) => id.startsWith('f10'));
     let successes = 0;
     for (let seed = 1; seed <= 20; seed++) {
@@ -167,7 +167,7 @@ describe('shrinking a failed run', () => {
     expect(await readFaultPlan(interrupted.file)).toEqual(interrupted.plan);
   });
 
-  it('leaves out the steps of a sequence that the bug does not need', async () => {
+  it('leaves out unnecessary steps of a sequence', async () => {
     const faults = [{ id: 'f1', startMs: 1500, stopMs: 4500, action: { kind: 'sequence-power-losses' } }];
     const again = system(
       ({ faults: [one] }) => one !== undefined && !JSON.stringify(one).includes('"power-losses"'),
@@ -176,7 +176,7 @@ describe('shrinking a failed run', () => {
     expect(plan.faults).toMatchObject([{ action: { without: ['cuts', 'crash-points'] } }]);
   });
 
-  it('prolongs a sequence beyond the time that its rounds took', async () => {
+  it('extends a sequence beyond its original duration to reproduce the bug', async () => {
     const faults = [{ id: 'f1', startMs: 1500, stopMs: 1600, action: { kind: 'sequence-pauses' } }];
     const again = system(({ faults: [one] }) => one !== undefined && one.stopMs - one.startMs > 3000);
     const { measured } = await shrinkFaults(await storedRun({}, { ...PLAN, faults }), again);
@@ -201,7 +201,7 @@ describe('shrinking a failed run', () => {
     expect(new Set(again.plans.flatMap(kindsOfIds))).toEqual(new Set(['f1', 'f2']));
   });
 
-  it('accepts any violation from a function that returns only the verdict', async () => {
+  it('accepts any violation if the repeated runs report only their verdict', async () => {
     const again: RunAgain = async (plan) => ({
       folder: new RunFolder('again'),
       results: { verdict: needing('f9')(plan) ? 'invalid' : 'valid' },
@@ -209,7 +209,7 @@ describe('shrinking a failed run', () => {
     expect(kindsOfIds((await shrinkFaults(await storedRun(), again, { attempts: 1 })).plan)).toEqual(['f9']);
   });
 
-  it('keeps the original plan if no other plan fails, and ends when its runs are used up or it is aborted', async () => {
+  it('keeps the original plan if no other plan fails', async () => {
     const folder = await storedRun();
     const never = system(needing('f13'));
     expect(await shrinkFaults(folder, never, { maxRuns: 5 })).toMatchObject({

@@ -15,7 +15,7 @@ function judging(verdict: Verdict): Workload {
   return { name: 'tickets', generator: { f: 'take' }, checker: () => ({ verdict }) };
 }
 
-it('analyze keeps the earlier results and report when the verdict changes, and remarks on the change each time', async () => {
+it('analyze keeps the earlier results and report when the verdict changes', async () => {
   const { folder } = await runInMemory({
     workload: judging('invalid'),
     client: clientOf(() => ({ type: 'ok' })),

@@ -14,7 +14,7 @@ import { stampLogs } from './stamp-logs.ts';
 
 useVirtualTime();
 
-it("a log line gets the time of the history's next event, or else the time of the next poll", async () => {
+it('a log line is stamped with the time of the next history event or poll', async () => {
   const folder = new RunFolder(mkdtempSync(join(tmpdir(), 'seaworthy-stamps-')));
   onTestFinished(() => rmSync(folder.path, { recursive: true }));
   mkdirSync(folder.file('logs'));

@@ -9,7 +9,7 @@ it.each([
   [['n1', 'n2'], 2, true],
   [['n1'], 1, true],
 ])(
-  'with the nodes %j, a crash after %i outages of all nodes violates a rule: %s',
+  'the rules decide whether a crash after a total outage is a violation (nodes: %j, outages: %i, violation: %s)',
   (nodes, outages, expected) => {
     let time = 0n;
     const [recorder, view] = [new Recorder(null, () => ++time), new RunView()];

@@ -16,7 +16,7 @@ function invalid(name: string, more: Partial<CheckerViolation> = {}): CheckRepor
   return { name, verdict: 'invalid', violations: [{ sentence: '', ...more }] };
 }
 
-it('the remark on a stricter rule always names the waiver, but advises it only if it would change the verdict', () => {
+it('the remark on a stricter rule advises a waiver only if the waiver would change the verdict', () => {
   expect(remarksOn(invalid('protocol'))).toMatch(/stricter than Maelstrom.* add --waive protocol\.$/);
   expect(remarksOn(invalid('rw-register'), invalid('convergence'))).toBe(
     'The rule convergence is stricter than Maelstrom. With --waive convergence, the other reasons would remain.',
@@ -35,7 +35,7 @@ it.each([
   [50, /^The run reached only 5 of the requested 100 operations per second \(50 in 10/],
   [600, /^$/],
 ])(
-  'a run that began %i operations in 10 s gets a remark only if that is far below its rate of 100',
+  'a run gets a remark only if it falls far below its requested rate (%i operations in 10 s)',
   (count, remark) => {
     const { view, at } = recordedView({});
     view.invocations = count;

@@ -40,7 +40,7 @@ async function run(bug?: Bug) {
 }
 
 describe('locks with maxLeaseMs', () => {
-  it('are valid on a correct server, soon after its leases have ended', async () => {
+  it('are judged valid on a correct server soon after the leases end', async () => {
     const { results, milliseconds } = await run();
     expect(results.map(({ verdict }) => verdict)).toEqual(['valid', 'valid']);
     expect(milliseconds).toBeGreaterThan(LEASE_MS);
@@ -51,7 +51,7 @@ describe('locks with maxLeaseMs', () => {
     ['never expires', 'stuck'],
     ['keeps the timer of a released lock', 'overlaps'],
     ['revokes late without a second look', 'overlaps'],
-  ])('are invalid on a server that %s', async (bug, count) => {
+  ])('are invalid on a buggy server: %s', async (bug, count) => {
     const { results } = await run(bug);
     expect(results.find(({ verdict }) => verdict === 'invalid')?.counts?.[count]).toBeGreaterThan(0);
   });

@@ -23,7 +23,7 @@ it.each([
   [['kill'], 'unknown'],
   [['kill', 'sequence-restarts'], 'valid'],
 ])(
-  'a run whose lease is shorter than a kill of the only node, with the faults %j, is %s',
+  'the rule exposure judges a run whose lease expires while the only node is down (faults: %j, verdict: %s)',
   async (faults, verdict) => {
     const [cluster, store] = [new OneNode(), new MemoryStore('lock')];
     const { results } = await runInMemory({

@@ -8,7 +8,7 @@ import type { CompletedOperation } from '../../history/completed-operation.ts';
 import { Recorder } from '../../history/recorder.ts';
 import { LockGenerator } from './lock-generator.ts';
 
-describe('a second after it got a lock between two faults, the first process', () => {
+describe('one second after acquiring a lock between two faults, the first process', () => {
   it.each([
     ['releases it', { kills: 1, isInjecting: false }, { f: 'release' }],
     ['holds it while a fault is being injected', { kills: 1, isInjecting: true }, { waitMs: 50 }],
@@ -39,7 +39,7 @@ it.each([
   [0, true, { waitMs: 50 }],
   [2, true, { waitMs: 50 }],
 ])(
-  'two seconds into a fault, process %i of six (in a sequence: %s) continues with %o',
+  'the generator decides whether process %i releases its lock during a fault (in a sequence: %s, next step: %o)',
   (process, hasSteps, expected) => {
     const pool = new KeyPool({ prefix: 'l', keys: 1, operationsPerKey: 9 });
     const generator = new LockGenerator(pool, [0, 1, 2, 3, 4, 5], Infinity);
@@ -55,7 +55,7 @@ it.each([
 it.each([
   ['ok', 'held_0'],
   ['info', 'held_1'],
-])('after a release that ends as %s, a process holds %s', (type, key) => {
+])('after a release with the outcome %s, a process acquires the lock %s', (type, key) => {
   const generator = new LockGenerator(
     new KeyPool({ prefix: 'l', keys: 1, operationsPerKey: 9 }),
     [0, 1, 2],

@@ -16,21 +16,21 @@ function writers(faults: { begun: number; ended: number }, processes = 3) {
   return { source, next };
 }
 
-it('a third of the processes read for as long as a fault stalls the writes of the others', () => {
+it('a third of the processes only read while a fault stalls the writes of the other processes', () => {
   const { source, next } = writers({ begun: 1, ended: 0 });
   expect([0, 1, 2].map(next)).toEqual([WRITE, WRITE, { f: 'read', key: 'r' }]);
   source.observe?.({ process: 0 } as CompletedOperation);
   expect(next(2)).toEqual(WRITE);
 });
 
-it('a node whose writes stall keeps a reader', () => {
+it('one process is reserved for reads on a node whose writes stall', () => {
   const { source, next } = writers({ begun: 1, ended: 0 }, 9);
   for (let process = 0; process < 9; process++)
     source.observe?.({ process, node: `n${process % 3}` } as CompletedOperation);
   expect([0, 3, 6, 1].map(next)).toEqual([WRITE, WRITE, { f: 'read', key: 'r' }, WRITE]);
 });
 
-it('the readers also read the most recently written key, whose write a deposed leader has not seen', () => {
+it('the reserved readers also read the most recently written key', () => {
   const { source, next } = writers({ begun: 1, ended: 0 });
   next(2);
   source.observe?.({ process: 2, type: 'ok', key: 'last' } as CompletedOperation);
@@ -42,7 +42,7 @@ it('the readers also read the most recently written key, whose write a deposed l
 it.each([
   ['kv', kvWorkload, 'get'],
   ['register', registerWorkload, 'read'],
-])('%s keeps a reader', (_, workload, read) => {
+])('the workload %s reserves a process for reads during a fault', (_, workload, read) => {
   const source = startGenerator(workload().generator, { seed: 1, processes: [0, 1, 2] });
   const [faults, random] = [{ begun: 1, ended: 0 }, new SeededRandom(1)];
   const next = (process: number): string =>

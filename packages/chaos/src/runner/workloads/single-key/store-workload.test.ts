@@ -34,7 +34,7 @@ describe.each([
   ['kv', kvWorkload, 'get'],
   ['register', registerWorkload, 'read'],
 ])('%s', (_, workload, read) => {
-  it("reads the last written key through a new leader, and then reads that leader's first write through the other nodes", () => {
+  it('reads the last written key through a new leader', () => {
     const { state, perform, many } = clientsOf(workload);
     perform(0);
     const last = many(50).findLast(({ f }) => f !== read);
@@ -52,7 +52,7 @@ describe.each([
     [{ keys: 1 }, undefined, 1],
     [{}, 1, 1],
   ])(
-    'uses only the number of keys set by the options %j or by the run (%s), even when a write stalls',
+    'keeps to the configured number of keys even when a write stalls (options: %j, keys set by the run: %s)',
     (options, keys, expected) => {
       const { state, next, many } = clientsOf(workload, options, keys);
       while (next(0).f === read);

@@ -52,7 +52,7 @@ describe.each(['list-append', 'rw-register'] as const)('%s', (model) => {
     expect(Math.max(...keysOf(true).map(({ length }) => length))).toBe(8);
   });
 
-  it('allows write skew at snapshot isolation, which is not serializable', async () => {
+  it('allows write skew at snapshot isolation, but not at the level serializable', async () => {
     const workload = workloads[model]({ isolation: 'snapshot-isolation', keys: 4 });
     const { events } = await runWorkload(workload, database(), 200, ALONE);
     const skew = expect.arrayContaining([expect.objectContaining({ type: 'G2-item' })]) as unknown;
@@ -120,7 +120,7 @@ describe('a mistake of the client', () => {
   });
 });
 
-it('the generator writes each value to a key only once, retires keys, and uses some keys more often than others', () => {
+it('the generator never writes the same value to a key twice', () => {
   const generator = new TransactionGenerator('rw-register', { writesPerKey: 1000 });
   const retiring = new TransactionGenerator('list-append', { writesPerKey: 5, maxSteps: 6 });
   const random = new SeededRandom(1);
@@ -135,7 +135,7 @@ it('the generator writes each value to a key only once, retires keys, and uses s
   expect(Math.max(...writes.map(([, , value]) => value as number))).toBe(5);
 });
 
-it('the generator adds phases with a few short-lived keys and with many keys, unless the test sets the number of keys', () => {
+it('the generator varies the number of keys between phases, unless the test sets that number', () => {
   const random = new SeededRandom(1);
   const keysByPhase = (shape: { keys?: number }): number[] => {
     const generator = new TransactionGenerator('list-append', shape, true);
@@ -150,7 +150,7 @@ it('the generator adds phases with a few short-lived keys and with many keys, un
   expect(keysByPhase({ keys: 10 }).map((keys) => keys > 30)).toEqual([false, false, false]);
 });
 
-it("a stored run records the isolation level, unless the test has changed the checker or only reused the workload's name", () => {
+it('a stored run records the isolation level only for an unmodified built-in workload', () => {
   const builtIn = workloads['list-append']({ isolation: 'causal' });
   expect(recordOfWorkload(builtIn).workloadOptions).toEqual({ isolation: 'causal' });
   const changed = { ...builtIn, checker: isolationChecker('list-append', 'serializable') };

@@ -58,7 +58,7 @@ describe('misbehaving clients', () => {
     ['garbage-frames', 'welcome', 'closed with 1002', 'closed with 1003', 'closed with 1009'],
     ['monitoring', 'done'],
     ['sessions', 'done'],
-  ])('%s get the documented responses', async (kind, ...expected) => {
+  ])('get the documented responses: %s', async (kind, ...expected) => {
     const end = new AbortController();
     setMaxListeners(0, end.signal);
     const tally = new ListeningTally(expected, end);

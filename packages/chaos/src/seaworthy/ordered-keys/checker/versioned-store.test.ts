@@ -5,7 +5,7 @@ import type { Item } from '../../../runner/history/keys.ts';
 import { deletedAt } from './model.ts';
 import { inOrder, VersionedStore } from './versioned-store.ts';
 
-it('the versioned store has the keys of every past revision, however often they were deleted and recreated', () => {
+it('the versioned store returns the keys as they were at any past revision', () => {
   const random = new SeededRandom(1);
   const store = new VersionedStore();
   const present = new Map<string, Item>();

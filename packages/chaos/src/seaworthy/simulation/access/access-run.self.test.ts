@@ -10,7 +10,7 @@ const PLANS: readonly Plan[] = Array.from({ length: 100 }, (_, seed) => choosePl
 );
 
 describe('plans with an access load', { timeout: 300_000 }, () => {
-  it('start with each kind of access rules, and cannot be combined with the other special loads', () => {
+  it('cover each kind of access rules, and exclude the other special loads', () => {
     expect(new Set(PLANS.map(({ accessLoad }) => accessLoad?.rules))).toEqual(
       new Set([null, 'default', 'strict']),
     );
@@ -24,7 +24,7 @@ describe('plans with an access load', { timeout: 300_000 }, () => {
     expect(() => readPlan({ ...PLANS[0], features }, 'plan')).toThrow('accessLoad: cannot be combined');
   });
 
-  it('give runs that agree with the model across snapshots, a restore and a recovery, with the same trace each time', async () => {
+  it('produce reproducible runs that agree with the model', async () => {
     const plan =
       PLANS.find(({ size, diskReadMs }) => size === 3 && diskReadMs !== undefined) ?? expect.unreachable();
     const result = await simulate(plan);

@@ -38,7 +38,7 @@ describe('the effects of writes', () => {
     expect(() => compare('cas', { type: 'ok', value: true, revision: 7 })).not.toThrow();
   });
 
-  it('contradict an answer with another revision, an error, or a failed comparison', () => {
+  it('contradict an answer that reports a different revision or a failure', () => {
     expect(() => compare('put', { type: 'ok', revision: 9 })).toThrow('was told revision 9');
     expect(() => compare('put', { type: 'fail', error: 'busy' })).toThrow('that it failed (busy)');
     expect(() => compare('cas', { type: 'ok', value: false })).toThrow('that the comparison failed');

@@ -9,7 +9,7 @@ it('generated plans include both transaction models, and some plans have no tran
   expect(new Set(models)).toEqual(new Set([...TRANSACTION_MODELS, undefined]));
 });
 
-it('a run checks transactions in the form of plans, functions and range reads across the crash of a leader', async () => {
+it('a run checks every form of transaction across a leader crash', async () => {
   const lines: string[] = [];
   const plan = choosePlan(1, {
     size: 3,

@@ -64,7 +64,7 @@ describe('a log store', () => {
     expect(() => truncating().check.read(1, [entry(1, 1, Uint8Array.of(9))])).toThrow('was not given');
   });
 
-  it('must load a damaged log in a later term, and report how far the log had reached', () => {
+  it('must report how far a damaged log had reached when it loads that log', () => {
     const load = (inTerm: number, last: LogPosition | null): LogStoreCheck => {
       const { check } = truncating();
       check.loaded({ ...stored([entry(1, 1)], inTerm), lost: { term: term(2), last } }, 'reported');
@@ -100,7 +100,7 @@ describe('a node that lost entries', () => {
     expect(() => tick(view(null), at(2, 8))).toThrow('takes its log for whole at 2/8');
   });
 
-  it('must not campaign, and may vote only for a candidate whose log reaches as far as its own log did before the loss', () => {
+  it('must neither campaign nor vote for a candidate that may lack those entries', () => {
     expect(() => tick(view(LOST, 'pre-candidate'), at(2, 3))).toThrow('is a pre-candidate');
     expect(() => vote(LOST, at(2, 9))).not.toThrow();
     expect(() => vote(LOST, at(2, 8))).toThrow('supports n2, whose log ends at 2/8');

@@ -23,7 +23,7 @@ function has({ features }: Plan, type: string): boolean {
 }
 
 describe('plans with features', () => {
-  it('are drawn for about one seed in eight, and do not change the plans of other seeds', () => {
+  it('are drawn for about one seed in eight', () => {
     expect(PLANS.length).toBeGreaterThan(100);
     expect(PLANS.length).toBeLessThan(150);
     for (let seed = 0; seed < 50; seed++) {
@@ -64,7 +64,7 @@ describe('plans with features', () => {
 });
 
 describe('a run with features', { timeout: 300_000 }, () => {
-  it('violates no property across a restore and a recovery, and has the same trace each time', async () => {
+  it('is reproducible and violates no property across a restore and a recovery', async () => {
     const plan = shortest((each) => has(each, 'restore') && has(each, 'recover') && has(each, 'revoke'));
     const result = await simulate(plan);
     expect(result.violation).toBeNull();

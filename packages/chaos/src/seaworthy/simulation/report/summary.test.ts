@@ -92,7 +92,7 @@ describe('the summary of many runs', () => {
     expect(text).not.toContain('--plan');
   });
 
-  it('limits the failures that it prints in detail', () => {
+  it('limits the number of failures that it prints in detail', () => {
     const failures = Array.from({ length: 500 }, (_, position) => ({ ...failure, seed: position }));
     const remarks = Array.from({ length: 500 }, (_, position) => ({ seed: position, reason: 'quiet' }));
     const text = summarizeSeeds({ ...results, failures, unknown: remarks, crashed: remarks }, options);

@@ -43,7 +43,7 @@ describe('a site', () => {
     expect(scheduler.nowMs - sentMs).toBeGreaterThanOrEqual(DISTANT.roundTripMs);
   });
 
-  it('with round trips longer than the election timeout still replaces its leader, and the log names the flag to raise', async () => {
+  it('still replaces its leader if round trips take longer than the election timeout', async () => {
     const { trace } = await trialOn({ ...DISTANT, roundTripMs: 300 }, 250);
     expect(trace).toContain('Raise --election-timeout-ms');
     expect(trace).toMatch(/a failover .* took/);

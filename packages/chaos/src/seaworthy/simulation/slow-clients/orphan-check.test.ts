@@ -8,7 +8,7 @@ it.each([
   ['holds', 'ended', 'b has ended, but still has its key'],
   ['waits', 'waits', 'a has the lock, but still waits for it'],
 ] as const)(
-  'the orphan check judges a queue whose clients are in the states "%s" and "%s" only once the time bound has passed after an outage',
+  'the orphan check waits for its time bound after an outage before it judges a queue (client states: "%s" and "%s")',
   (a, b, found) => {
     const check = new OrphanCheck(10, { overlap: (fromMs) => fromMs <= 5 });
     check.note('a', a);

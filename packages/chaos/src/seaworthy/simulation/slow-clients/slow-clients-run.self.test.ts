@@ -41,7 +41,7 @@ describe('plans with slow clients', () => {
 });
 
 describe('a run with slow clients', () => {
-  it('violates no property when the links are cut for a while, and has the same trace each time', async () => {
+  it('is reproducible and violates no property when the links are cut for a while', async () => {
     const plan = planWith({ waiters: 20, cuts: [{ atMs: 8_000, forMs: 7_000 }] });
     const result = await simulate(plan);
     expect(result).toMatchObject({ violation: null, verdict: 'valid' });

@@ -206,7 +206,7 @@ describe('checkInvariants, when nodes join and leave', () => {
 });
 
 describe('parseNodeLog', () => {
-  it('ignores a leading timestamp, and skips lines that are truncated, of another node, or not Raft events', () => {
+  it('reads only the complete Raft events of the given node', () => {
     const raft = (node: string) => JSON.stringify({ msg: 'raft', node, event: voted(1, 'n1') });
     const text = [
       '{"msg":"listening","node":"n1"}',

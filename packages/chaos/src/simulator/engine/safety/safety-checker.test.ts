@@ -88,7 +88,7 @@ describe('vote-once', () => {
     expect(cluster.see('n1', { incarnation: 2, votedFor: null })).toBe('vote-once');
   });
 
-  it('allows one vote in each term, and a restart that forgets a vote which was not durable', () => {
+  it('allows a restart to forget a vote that was not durable', () => {
     cluster.see('n1', { term: 1, votedFor: 'n2' });
     expect(cluster.see('n1', { term: 2, votedFor: null })).toBeNull();
     expect(cluster.see('n1', { votedFor: 'n3' })).toBeNull();
@@ -116,7 +116,7 @@ describe('elected-by-quorum', () => {
     expect(other.see('n1', leads)).toBe('elected-by-quorum');
   });
 
-  it('is violated by a leader that counts votes which are not durable, including its own vote', () => {
+  it('is violated by a leader that counts a vote before the vote is durable', () => {
     cluster.seeAll(['n2', 'n3'], { term: 1, votedFor: 'n1' });
     cluster.elect('n1', 1, ['n2']);
     expect(cluster.see('n1', leads)).toBe('elected-by-quorum');
@@ -440,7 +440,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { term: 2, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('is violated by a node that loses an entry which others committed while its own state was unchanged', () => {
+  it('is violated by a node that loses an entry which was committed without its knowledge', () => {
     cluster.seeAll(ALL, {});
     cluster.see('n2', { term: 1, log: [1, 1], durable: 2 });
     cluster.reign('n1', ['n3'], { term: 1, log: [1, 1], commit: 2 });
@@ -448,7 +448,7 @@ describe('committed-durable', () => {
     expect(cluster.see('n2', { term: 2, log: [1], durable: 1 })).toBe('committed-durable');
   });
 
-  it('allows a node that detected damage to lose a committed entry, but not the entries that it still holds afterwards', () => {
+  it('allows a node to lose a committed entry only at the moment when it detects damage', () => {
     commit();
     const short = { incarnation: 2, log: [1, 1], durable: 2, commit: 0, applied: 0 };
     cluster.watch.lost('n2');
@@ -572,7 +572,7 @@ describe('configuration-safety', () => {
     expect(cluster.see('n2', { term: 3, votedFor: 'n3', log: [1, 2, 3] })).toBe('configuration-safety');
   });
 
-  it('allows a follower to revert a configuration along with its log, and to receive several at once', () => {
+  it('allows a follower to revert its configuration along with its log', () => {
     lead();
     cluster.see('n1', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)));
     cluster.see('n2', change([1, 2, 2], joint(['n4', 'n5', 'n6'], ALL)));
@@ -604,7 +604,7 @@ describe('state-order', () => {
     ['what is committed and not in the log', { commit: 5 }],
     ['what is durable beyond the log', { durable: 5 }],
     ['a log that begins beyond its snapshot', { firstStored: 3, baseTerm: 1, log: [1, 1], durable: 4 }],
-  ])('is violated by %s', (_, change) => {
+  ])('is violated by inconsistent indexes: %s', (_, change) => {
     expect(cluster.see('n1', baseline)).toBeNull();
     expect(cluster.see('n1', change)).toBe('state-order');
   });
@@ -613,7 +613,7 @@ describe('state-order', () => {
     [9, null],
     [8, 'state-order'],
   ])(
-    'checks a log that begins at entry 10 against a snapshot at index %i that is being restored',
+    'checks that the log connects to a snapshot that is being restored (snapshot index: %i)',
     (restoring, violated) => {
       const node = { term: 1, commit: 9, firstStored: 10, baseTerm: 1, log: [], durable: 9, applied: 2 };
       expect(cluster.see('n1', { ...node, restoring })).toBe(violated);

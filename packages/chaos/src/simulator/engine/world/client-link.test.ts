@@ -23,7 +23,7 @@ function arrivals(directions: readonly ('up' | 'down')[], cuts: ClientLinkOption
 }
 
 describe("a client's link", () => {
-  it('applies its full bandwidth and half of its round-trip time in each direction', () => {
+  it('has its full bandwidth in each direction, and delays each direction by half the round-trip time', () => {
     expect(arrivals(['up', 'down'])).toEqual([1_150, 1_150]);
   });
 
