@@ -24,7 +24,7 @@ async function initialized({ onTestFinished }: Pick<TestContext, 'onTestFinished
 }
 
 it.concurrent(
-  'the test that init writes finds its bug without the package being installed, and its run can be checked again',
+  'the test that init writes finds its bug even if the package is not installed',
   async (context) => {
     const { expect } = context;
     const folder = await initialized(context);
@@ -48,7 +48,7 @@ it.concurrent.for([
   ["import('node:events').then(({ EventEmitter }) => new EventEmitter().emit('error', new Error('reset')))"],
   ['process.exit(0)'],
 ])(
-  'a test that ends the process with %s exits with the code for a crash, and not with a verdict',
+  'the command exits with the code for a crash if a test calls %s',
   async ([statement], context) => {
     const folder = await initialized(context);
     const file = join(folder, 'chaos', 'test.mjs');

@@ -39,7 +39,7 @@ describe('no module of the store or the simulator is loaded', () => {
     expect(await run('runner/index.ts')).toEqual({ output: '', foreign: [] });
   });
 
-  it('by init, or by a run of the test that init writes in a folder without the package', async () => {
+  it('by init, or by running the test that init writes', async () => {
     expect((await run('cli.ts', 'init', folder)).foreign).toEqual([]);
     const flags = '--env local --nodes 1 --nemesis none --time-limit 1'.split(' ');
     const { output, foreign } = await run(
@@ -74,7 +74,7 @@ describe('no module of the store or the simulator is loaded', () => {
   });
 });
 
-it('a test file can import the whole package where it is not installed', async () => {
+it('a test file can import the whole package even in a folder where the package is not installed', async () => {
   const file = join(folder, 'whole.mjs');
   await writeFile(file, "import { seaworthyServer } from '@seaworthy/chaos';");
   const { output, foreign } = await run('cli.ts', 'run', file);

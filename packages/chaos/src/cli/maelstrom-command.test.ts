@@ -27,7 +27,7 @@ describe('the command test', () => {
     expect(test?.strict).toBe(true);
   });
 
-  it("accepts Maelstrom's flags, even one that begins with an en dash, and stores a run that can be checked again", async () => {
+  it("accepts Maelstrom's flags, and stores a run that can be checked again", async () => {
     const flags =
       '-w txn-rw-register --node-count 2 --concurrency 2n --time-limit 2 --rate 50 –-availability total';
     const more =
@@ -52,7 +52,7 @@ describe('the command test', () => {
     ).toMatchObject({ code: 0 });
   });
 
-  it('accepts a flag with a single hyphen, and plans a long isolation and a second kind of partition within 20 s', async () => {
+  it('reads -nemesis as --nemesis, and plans a long partition even in a run of 20 s', async () => {
     const flags = '-w echo --node-count 3 --time-limit 20 -nemesis partition --seed 1';
     // The plan is stored before the nodes' first answer ends the run.
     const args = ['--bin', NODE, '--store', folder, ...flags.split(' '), 'echo', 'surplus'];

@@ -6,7 +6,7 @@ it("--consistency-models accepts Adya's names for the levels that the runner che
   expect(levelsOfModels(['PL-2', 'serializable'], true)).toEqual(['read-committed', 'serializable']);
 });
 
-it('--consistency-models refuses an unsupported model and suggests the nearest level, unless the workload has no transactions', () => {
+it('--consistency-models refuses an unsupported model for transactions, and suggests the nearest level', () => {
   expect(() => levelsOfModels(['cursor-stability'], true)).toThrow(/nearest level .* is read-committed$/);
   expect(levelsOfModels(['linearizable'], false)).toEqual([]);
   expect(() => levelsOfModels(['serialisable'], false)).toThrow('"serializable"');

@@ -47,7 +47,7 @@ function evidenceOf(kind: string): RegExp {
 
 for (const { args, verdict, kinds, reason } of EXAMPLES) {
   it.concurrent(
-    `--system ${args} is ${verdict}`,
+    `--system ${args} gets the verdict ${verdict}`,
     async ({ expect, skip, onTestFinished }) => {
       const store = await mkdtemp(join(tmpdir(), 'seaworthy-example-'));
       onTestFinished(() => rm(store, { recursive: true }));

@@ -270,7 +270,7 @@ describe('check', () => {
     expect(nowhere.err).toContain('cannot write the visualization');
   });
 
-  it('detects EDN, and uses the format in --format if that is given', async () => {
+  it('detects EDN, unless --format names another format', async () => {
     const path = await file(
       'jepsen.edn',
       '{:process 0, :type :invoke, :f :write, :value 1}',
@@ -282,7 +282,7 @@ describe('check', () => {
     expect(err).toContain('jepsen.edn: line 1, column 2: expected the name of a field in quotes');
   });
 
-  it('refuses a history in which one process has two open operations, and names the line and column', async () => {
+  it('refuses a history in which one process has two open operations', async () => {
     const path = await file('double.jsonl', write(0, 'invoke', 1), write(0, 'invoke', 2));
     const { code, err } = await cli('check', path, '--model', 'register');
     expect(code).toBe(254);

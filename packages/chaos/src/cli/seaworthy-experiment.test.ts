@@ -23,7 +23,7 @@ it.each<[RunSettings, boolean]>([
   [{ nemesis: ['kill'] }, false],
   [{ operators: true }, false],
   [{ system: 'naive' }, false],
-])('an experiment with the settings %o stops at the first violation: %s', (settings, stops) => {
+])('the settings %o decide whether an experiment stops at the first violation (%s)', (settings, stops) => {
   const experiment = seaworthyExperiment(settings, 1);
   expect(policyOf(experiment.nemesis, experiment).stopsAtFirstViolation).toBe(stops);
 });

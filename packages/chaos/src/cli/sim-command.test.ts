@@ -112,7 +112,7 @@ describe('run --env sim: bad arguments', () => {
     ['what is no JSON', '{', /expected JSON/],
     ['what is no plan', { seed: 1 }, /durationMs: /],
     ['a plan with an impossible fault', { ...FATAL, faults: [{ type: 'flood' }] }, /faults\.0.*known "type"/],
-  ])('%s is refused as a plan', async (_, content, message) => {
+  ])('the command refuses an invalid plan file: %s', async (_, content, message) => {
     const { code, err } = await cli('run', '--env', 'sim', '--plan', await write('plan.json', content));
     expect(code).toBe(254);
     expect(err).toMatch(message);

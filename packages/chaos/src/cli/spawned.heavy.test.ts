@@ -46,7 +46,7 @@ describe('seaworthy-chaos as a process', () => {
     expect(err).toMatch(/cannot read the history \/nowhere/);
   });
 
-  it('ends a simulation whose output pipe is closed, once its parent has exited', async () => {
+  it('ends a simulation if the parent process that read its output has exited', async () => {
     const store = await mkdtemp(join(tmpdir(), 'seaworthy-orphan-'));
     onTestFinished(() => rm(store, { recursive: true, force: true }));
     const command = [process.execPath, ...CLI, ...SIMULATION, '--store', store];

@@ -62,7 +62,7 @@ const EXAMPLES: readonly Example[] = [
 
 for (const { args, verdict, shows, violates } of EXAMPLES) {
   it.concurrent(
-    `--system ${args} is ${verdict}`,
+    `--system ${args} gets the verdict ${verdict}`,
     async ({ expect, skip, onTestFinished }) => {
       const store = await mkdtemp(join(tmpdir(), 'seaworthy-sql-'));
       onTestFinished(() => rm(store, { recursive: true }));

@@ -79,7 +79,7 @@ const FIXED_PORT = `const mock = net.createServer().listen(isFirstLoad ? 0 : Num
 mock.on('listening', () => fs.writeFileSync('port', String(mock.address().port)));`;
 
 describe.concurrent('a test file', () => {
-  it('is loaded only once for a single run, with the seed, the standard input and the debugger of the command', async (context) => {
+  it("is loaded once for a single run, and inherits the command's standard input and debugger", async (context) => {
     const top = `note(fs.readFileSync(0, 'utf8')); note((await import('node:inspector')).url()?.slice(0, 2));`;
     const command = await start(context, '', top, ['--inspect=127.0.0.1:0']);
     command.process.child.stdin?.end('input');
@@ -108,7 +108,7 @@ describe.concurrent('a test file', () => {
     expect(calls).toBe('load load verdict exit load verdict exit');
   });
 
-  it('with a mistake is reported before anything else is printed', async (context) => {
+  it('that contains a mistake causes an error before any other output', async (context) => {
     const { code, output, calls } = await run(context, '', 'defineTest({});');
     expect([code, calls]).toEqual([254, 'load exit']);
     expect(output).toMatch(/^error: .*test\.mjs/);

@@ -11,7 +11,7 @@ it.each(['postgres', 'mariadb'] as const)(
   },
 );
 
-it('an example runs in strict mode with its default faults, and with other faults only if --strict is given', async () => {
+it('an example is strict by default, but needs --strict once other faults are chosen', async () => {
   const isStrict = async (flags: RunSettings): Promise<boolean> =>
     (await testOfSettings(undefined, { system: 'redis', ...flags }))?.strict === true;
   expect(await isStrict({})).toBe(true);

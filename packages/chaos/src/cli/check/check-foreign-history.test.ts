@@ -169,7 +169,7 @@ describe('a history of another tool', () => {
     ],
     ['registers that start at 0', 'txn-rw-register --initial 0', write('txn', '[[:r 1 0] [:w 1 1]]'), 0],
   ])(
-    'gets the expected verdict if it has %s and is checked with --model %s',
+    'gets the expected verdict if it contains %s (--model %s)',
     async (_what, flags, events, code, text = /./) => {
       expect(await checkText(edn(...events), `--model ${flags}`)).toEqual({
         code,

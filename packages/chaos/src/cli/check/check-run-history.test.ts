@@ -80,7 +80,7 @@ describe('the history of a run', () => {
     expect(await check(lists, '--model list-append --isolation serializable')).toMatchObject({ code: 1 });
   });
 
-  it('is checked against the minimum number of operations, including those that the run stored in another file', async () => {
+  it('counts operations that are stored in another file towards the required minimum', async () => {
     const having = (succeeded: number): string[] =>
       recorded('set', {}, STALE).map((line) =>
         line.replace('"minOperations":0', `"minOperations":5,"succeeded":${succeeded}`),
@@ -103,7 +103,7 @@ describe('the history of a run', () => {
     expect(await readFile(html, 'utf8')).toMatch(/^<!doctype html>/i);
   });
 
-  it("is reported with both the reasons for the run's verdict and the result of the transaction check", async () => {
+  it("gets a report that includes the run's other violations beside the transaction check", async () => {
     const lines = recorded('list-append', { isolation: 'read-committed' }, SKEW, [CRASH]);
     const { code, out } = await check(lines, '--model list-append --json');
     expect([code, JSON.parse(out)]).toMatchObject([

@@ -38,7 +38,7 @@ function judge(check: Check, lines: readonly (Line | 'kill')[]): CheckerResult {
 }
 
 describe('a value that a read has seen', () => {
-  it('must stay in a set, although its add was never acknowledged', () => {
+  it('must stay in a set, even if adding it was never acknowledged', () => {
     const read = (value: Json, final?: 'final'): Line => [
       'read',
       's',
@@ -77,7 +77,7 @@ describe('a queue', () => {
   ];
   const backlog: Line[] = [['enqueue', 'b', 2], dequeue('b', 2), dequeue('b', null)];
 
-  it('is valid if an unknown outcome may explain a loss in one queue and the other queues are conclusive, and counts that loss', () => {
+  it('excuses a missing element that a dequeue of unknown outcome may have taken', () => {
     const result = judge(new QueueCheck(0), [...missing(['dequeue', 'q', null, UNKNOWN]), ...backlog]);
     expect(result).toMatchObject({ verdict: 'valid', counts: { lost: 0, excused: 1 } });
   });
@@ -100,13 +100,13 @@ describe('a queue', () => {
     ],
     ['perhaps only at its second request', [['dequeue', 'q', null, REFUSED]], 'valid'],
   ])(
-    'gets the expected verdict if an element is missing after a dequeue that was refused %s',
+    'judges a missing element by how a dequeue was refused: %s',
     (_, dequeues, verdict) => {
       expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
     },
   );
 
-  it('may repeat an element only with at-least-once delivery, and even then not endlessly', () => {
+  it('may deliver an element again only under at-least-once delivery, and only a limited number of times', () => {
     const repeating = (count: number): Line[] => [
       ['enqueue', 'q', 1],
       ...Array<Line>(count).fill(dequeue('q', 1)),

@@ -67,7 +67,7 @@ describe('isolation', () => {
     ['serializable', 'invalid', /list-append at serializable: write skew \(G2-item\): /],
     ['snapshot-isolation', 'valid', /Allowed: +`?write skew \(G2-item\): /],
   ] as const)(
-    'at the level %s, lists the isolation levels and each edge of the cycle in every output format',
+    'reports a cycle in every output format at the level %s',
     async (level, verdict, line) => {
       const results = await resultsOf(isolation('list-append', level), history(...SKEW));
       const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
@@ -86,7 +86,7 @@ describe('isolation', () => {
     },
   );
 
-  it('ignores the events of other workloads, and refers to its own events by their index in the whole history', async () => {
+  it('ignores the events of other workloads, but keeps the indexes of the whole history', async () => {
     const others = [{ process: 2, f: 'read', value: 7 }, txn(3, 'w x 1', { f: 'registers' })];
     const events = history(others, ...SKEW, [txn(3, 'r x 1', { f: 'registers' })]);
     const lists = await resultsOf(isolation('list-append'), events);
@@ -109,7 +109,7 @@ describe('isolation', () => {
     ['ok', 'invalid'],
     ['info', 'valid'],
   ] as const)(
-    "at a strong-session level, after a process's operation has ended with %s, judges a stale read by that process as %s",
+    'checks a session for a stale read after an operation that ended with %s (%s)',
     async (type, verdict) => {
       const events = history(
         [txn(0, 'append x 1')],
@@ -125,7 +125,7 @@ describe('isolation', () => {
     ['revision', 'valid'],
     ['commit', 'invalid'],
   ] as const)(
-    'if the field %s gives the order of the writes, judges a read that contradicts this order as %s',
+    'decides whether the field %s determines the order of the writes (verdict: %s)',
     async (field, verdict) => {
       const events = history(
         [txn(0, 'w x 1', { [field]: 1 }), txn(1, 'w x 2', { [field]: 2 })],
@@ -158,7 +158,7 @@ it.each<[IsolationLevel | undefined, boolean, string, string]>([
   ['read-atomic', true, 'invalid', 'valid'],
   ['snapshot-isolation', false, 'invalid', 'invalid'],
 ])(
-  'a bank at the level %s (increments: %s) is %s if its total is wrong, and %s if an account is overdrawn',
+  'a bank is judged by its isolation level: %s (increments: %s, wrong total: %s, overdraft: %s)',
   async (level, increments, ...verdicts) => {
     const bank = workloads.bank({ accounts: 2, increments, ...(level && { isolation: level }) });
     const reads = [

@@ -75,7 +75,7 @@ describe('linearizable', () => {
     [10, 'valid'],
     [200, 'unknown'],
   ])(
-    'holds a history that cannot be streamed in memory up to a limit, so the verdict for %i elements is %s',
+    'limits the memory for a history that cannot be streamed (%i elements: %s)',
     (count, verdict) => {
       const check = linearizable(queue, { windowEvents: 20 }).start();
       const perform = performer(check);

@@ -15,7 +15,7 @@ async function serve(onSocket: (socket: Socket) => void): Promise<{ host: string
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
-it('connectLines returns the lines that arrived before the connection closed, and then reports that it is closed', async () => {
+it('connectLines returns the remaining lines before it reports a closed connection', async () => {
   const lines = await connectLines(await serve((socket) => socket.end('+OK\r\n\r\nlast\n')));
   expect([await lines.next(), await lines.next(), await lines.next()]).toEqual(['+OK', '', 'last']);
   await expect(lines.next()).rejects.toThrow('the connection was closed');

@@ -48,7 +48,7 @@ function badClient(message: RegExp): object {
 }
 
 describe.skipIf(process.platform !== 'linux')('a client program', () => {
-  it('gets its node and operations, and may answer with a byte order mark, CRLF and blank lines', async () => {
+  it('receives its node and its operations, and its answers may have Windows formatting', async () => {
     const variables =
       '$CHAOS_NODE $CHAOS_HOST $CHAOS_PORT $CHAOS_PORT_ADMIN_UI $CHAOS_NODES $CHAOS_PROCESS $CHAOS_ISOLATION';
     const { add } = await start(
@@ -77,7 +77,7 @@ describe.skipIf(process.platform !== 'linux')('a client program', () => {
     await expect(connection.close?.()).rejects.toMatchObject(badClient(/while no operation was open/));
   });
 
-  it('may crash, but counts as broken if it never answers', async () => {
+  it('counts as broken if it always crashes before answering', async () => {
     const { add, connection } = await start('echo no driver >&2; exit 3');
     await expect(add()).rejects.toThrow(new Error('the client program exited with code 3'));
     expect(() => connection.teardown?.(AbortSignal.abort())).toThrow(/exited with code 3.*\n.*\nno driver$/);

@@ -42,7 +42,7 @@ describe('the command of a client program', () => {
     return join(folder, name);
   }
 
-  it('runs a script that is not executable with the interpreter that its shebang line or its extension names', () => {
+  it('runs a non-executable script with the interpreter for its shebang line or extension', () => {
     const [plain, windows] = [script('a.mjs', ''), script('a', '#!/usr/bin/env sh\r\n')];
     expect(programCommand([plain, 'x y'])).toEqual([process.execPath, plain, 'x y']);
     expect(programCommand(windows)).toEqual([expect.stringMatching(/\/sh$/), windows]);

@@ -20,7 +20,7 @@ function outcomes(lines: readonly Line[]): string[] {
 }
 
 describe('a planned nemesis', () => {
-  it('still requires the requested kinds that did not fit into the plan, even if the plan is copied', () => {
+  it('still requires the requested kinds of fault that did not fit into the plan', () => {
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warning.mockRestore());
     const kinds: FaultKind[] = ['kill', 'pause', 'partition-one'];
@@ -34,7 +34,7 @@ describe('a planned nemesis', () => {
     ]);
   });
 
-  it('requires only the kinds that the environment supports if no kinds were requested', async () => {
+  it('requires by default only the kinds of fault that the environment supports', async () => {
     const environment = new ScriptedEnvironment();
     const namesIn = async (durationMs: number): Promise<string[] | undefined> =>
       (await plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment))?.toSorted();
@@ -61,7 +61,7 @@ describe('a nemesis that may repeat', () => {
   ): Promise<string[]> =>
     outcomes((await play(environment, plan, during, undefined, undefined, { repeats: 2 })).lines);
 
-  it('tries a refused kind again until it takes effect', async () => {
+  it('retries a refused kind of fault until it takes effect', async () => {
     const admin = new ScriptedMembers();
     const relent = (nowMs: number): void => void (admin.refusal = nowMs === 0 ? 'quorum_at_risk' : undefined);
     const plan = one({ kind: 'member-remove', target: LEADER });

@@ -25,7 +25,7 @@ describe('a plan', () => {
     expect(plan(7)).not.toEqual(plan(8));
   });
 
-  it('contains every fault that a default run needs if it lasts a minute or more', () => {
+  it('of a minute or more contains every fault that a default run needs', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 60_000, max: 75_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });
@@ -40,7 +40,7 @@ describe('a plan', () => {
     );
   });
 
-  it('reports which kinds do not fit if it is too short, and how long it would have to be', () => {
+  it('that is too short reports the omitted kinds of fault and the time that they need', () => {
     const options = { seed: 3, nodes: NODES, durationMs: 10_000 };
     const kinds = ['kill', 'pause', 'partition-halves'] as const;
     const { kinds: missing, neededMs } = withoutTime(kinds, options);
@@ -54,7 +54,7 @@ describe('a plan', () => {
     });
   });
 
-  it('has one fault at a time, each long enough to matter, with quiet periods between the faults and at both ends', () => {
+  it('has one fault at a time, with quiet periods in between', () => {
     fc.assert(
       fc.property(seeds, fc.integer({ min: 20_000, max: 600_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });
@@ -71,7 +71,7 @@ describe('a plan', () => {
     );
   });
 
-  it('contains only the requested kinds, and only those that are possible in a cluster of that size', () => {
+  it('contains only requested kinds of fault that the size of the cluster allows', () => {
     const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
     onTestFinished(() => warning.mockRestore());
     const asked = fc.subarray([...FAULT_KINDS], { minLength: 1 });
@@ -97,7 +97,7 @@ describe('a plan', () => {
   });
 
   it.each([1, 2, 3, 4, 5])(
-    'has every kind within 90 s, and leaves extra time for membership changes (seed %i)',
+    'of 90 s contains every kind of fault (seed %i)',
     (seed) => {
       const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
       expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
@@ -108,7 +108,7 @@ describe('a plan', () => {
     },
   );
 
-  it('accepts groups of kinds, and refuses an unknown kind with a suggestion of the nearest name', () => {
+  it('accepts a group of faults, and suggests the nearest name for an unknown kind', () => {
     const plan = (...kinds: string[]): PlannedFault[] =>
       planFaults({ seed: 1, nodes: NODES, durationMs: 30_000, kinds: kinds as FaultKind[] });
     expect(new Set(kindsOf(plan('membership'))).size).toBe(4);

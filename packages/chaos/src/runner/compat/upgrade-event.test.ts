@@ -12,7 +12,7 @@ it.each<[string, Partial<FaultRecord>, Partial<FaultRecord>, FaultRecord['findin
   ['its stop has measured', { measured: { goesPast: true } }, { measured: { undoMs: 1 } }, {}],
   ['it states', { findings: { goesPast: true } }, { measured: { successor: 'n2' } }, { goesPast: true }],
   ['nothing has', { measured: { undoMs: 1 } }, {}, undefined],
-])('the event upgrader gives a fault the findings that %s', (_, start, stop, findings) => {
+])('the event upgrader gives a stored fault the expected findings (case: %s)', (_, start, stop, findings) => {
   const [view, upgrade] = [new RunView(), eventUpgrader()];
   view.observe(upgrade({ ...HEAD, f: 'start', value: faultOf(start) }));
   view.observe(upgrade({ ...HEAD, f: 'stop', value: faultOf(stop) }));

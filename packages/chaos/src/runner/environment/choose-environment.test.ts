@@ -79,7 +79,7 @@ describe('without a Docker engine', () => {
         ]
       : []),
   ])(
-    'the runner names the requirement of the system that this computer does not meet',
+    "the runner says which of the system's requirements this computer does not meet",
     async (needs, message) => {
       const system = defineSystem({ name: 'db', ports: { client: 5432 }, ...needs });
       await expect(chooseEnvironment('local', { ...options(), system })).rejects.toMatchObject({

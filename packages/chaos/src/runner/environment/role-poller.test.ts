@@ -21,7 +21,7 @@ function leaderThatTakes(latencyMs: number) {
   };
 }
 
-it('the role poller learns that a node is slow, and then waits longer for it', async () => {
+it('the role poller raises its timeout for a node that is consistently slow', async () => {
   const poll = leaderThatTakes(1000);
   expect([await poll(), await poll(), await poll(), await poll()]).toEqual([
     [undefined, 400],

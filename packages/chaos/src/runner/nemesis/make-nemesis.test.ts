@@ -76,7 +76,7 @@ describe('nemesis()', () => {
     ['isolation', { faults: ['partition'] }, guessing],
     ['pause', {}, () => threeNodes('none')],
   ])(
-    'lets the seed choose the victim of the first %s if the options are %j and no leader is known',
+    'lets the seed choose the target of the first %s if no leader is known (options: %j)',
     async (what, options, environmentOf) => {
       const hit = new Set<string | undefined>();
       for (let seed = 1; seed <= 12; seed++) {
@@ -100,14 +100,14 @@ describe('nemesis()', () => {
     },
   );
 
-  it('isolates a guessed primary with the second fault if a short plan has no fault for another node', async () => {
+  it('isolates a guessed primary with the second fault of a short plan', async () => {
     for (const seed of seedsUpTo(20)) {
       const { faults } = await planOf({}, threeNodes('none'), 27, seed);
       expect(faults[1]?.goal).toBe('long isolation: n1');
     }
   });
 
-  it('plans every class of fault in the first minute, from mild to harsh, and then repeats the most effective ones', async () => {
+  it('plans the default faults from mild to harsh, and then repeats the most effective ones', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
       /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority$/,
@@ -198,7 +198,7 @@ describe('nemesis()', () => {
     expect(JSON.stringify(await planOf({ faults: ['clock'] }, environment))).toContain('monotonic');
   });
 
-  it('leaves out the default faults that do not fit, gives the reasons, and requires the other faults', async () => {
+  it('leaves out the default faults that the system does not support, and says why', async () => {
     const environment = new ScriptedEnvironment();
     environment.nodes = ['n1', 'n2'].map(addressOf);
     environment.system = { ...environment.system, leadership: 'none' };
@@ -224,19 +224,19 @@ describe('nemesis()', () => {
     }
   });
 
-  it('prolongs a run without a time limit to fit the named kinds, but not to fit the goals', async () => {
+  it('prolongs a run without a time limit just enough to fit each named kind of fault', async () => {
     const lengthOf = async (seconds: number): Promise<number> =>
       (await planOf({ faults: ['partition-one', 'kill', 'pause'] }, undefined, seconds, 1, OPEN))
         .timeLimitSeconds;
     expect([await lengthOf(30), await lengthOf(10)]).toEqual([30, 16]);
   });
 
-  it('requires a named fault that does not fit', async () => {
+  it('still requires a named fault that the environment does not support', async () => {
     const plan = await planOf({ faults: ['kill', 'latency'] });
     expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);
   });
 
-  it('sets up disks and clocks and kills all nodes by default, but does neither for the group `single`', () => {
+  it('sets up disks and clocks by default, but not for the group `single`', () => {
     expect(nemesis().facilities?.toSorted()).toEqual(['clock', 'disk']);
     expect(nemesis({ except: ['kill'] }).names.join()).not.toMatch(/kill|power|lagging|restarts/);
     expect(nemesis({ faults: ['single'] }).facilities).toEqual([]);
@@ -255,7 +255,7 @@ describe('nemesis()', () => {
     ['pause', undefined, 'pause sequence-pauses'],
     ['partition-one', undefined, 'partition-one'],
   ])(
-    'given %s in `except` and the faults %j, also excludes the faults that include its effects',
+    'also excludes the faults that contain an excluded fault (except: %s, faults: %j)',
     (name, faults, excluded) => {
       const left = nemesis({ faults, except: [name] }).names;
       expect(
@@ -266,7 +266,7 @@ describe('nemesis()', () => {
     },
   );
 
-  it('overlaps only faults that occupy different resources, and nests the kill innermost', async () => {
+  it('overlaps only faults that use different resources', async () => {
     const faults = [
       'partition-one',
       'partition-halves',
@@ -294,7 +294,7 @@ describe('nemesis()', () => {
     expect(shortest(await planOf({ faults: ['kill'] }, environment, 600))).toBeGreaterThan(9000);
   });
 
-  it('plans six hours, and follows a stored plan', async () => {
+  it('can plan a run of six hours, and can reuse the stored plan', async () => {
     const { required, ...plan } = await planOf({ overlap: 2 }, shaping(), 6 * 3600);
     expect(plan.leftOut.filter(({ lacksTime }) => lacksTime)).toEqual([]);
     expect(plan.faults.at(-1)?.stopMs).toBeGreaterThan(6 * 3600_000 - 20_000);
@@ -317,7 +317,7 @@ describe('nemesis()', () => {
 });
 
 it.each(['disk', 'clock'])(
-  'nemesis() does not set up its own %s if that group is excluded from the default faults',
+  'nemesis() does not set up the %s facility if the faults of that group are excluded',
   (group) => {
     const without = nemesis({ except: [group] });
     expect([...(without.facilities ?? []), ...(without.thorough?.().facilities ?? [])]).not.toContain(group);

@@ -70,7 +70,7 @@ describe('parseFaultPlan', () => {
     expect(() => parseFaultPlan('plan', planWithout('kills'), [])).toThrow(/action\.without\.0: .*restarts/);
   });
 
-  it.each([-0.1, 1, null, 'n/a'])('refuses the draw %s, also in the target of an unknown fault', (draw) => {
+  it.each([-0.1, 1, null, 'n/a'])("refuses %s as a target's `draw`, even for an unknown kind of fault", (draw) => {
     for (const kind of ['kill', 'mine'])
       expect(() => parseFaultPlan('plan', planWith({ kind, target: { ...TARGET, draw } }))).toThrow(
         expect.objectContaining({
@@ -91,7 +91,7 @@ describe('parseFaultPlan', () => {
     { kind: 'pause', target: { service: 'db' } },
     { kind: 'truncate', target: TARGET, file: 'wal.log' },
     { kind: 'latency', target: TARGET, on: 'db' },
-  ])("reads the action of a user's fault that is also named $kind", (action) => {
+  ])("accepts a user's fault that shares its name with the built-in $kind", (action) => {
     const plan = planWith(action);
     expect(parseFaultPlan('plan', plan)).toEqual(plan);
     expect(parseFaultPlan('plan', plan, [action.kind])).toEqual(plan);
@@ -105,7 +105,7 @@ describe('parseFaultPlan', () => {
     { kind: 'partition-one-way', target: TARGET },
     { kind: 'latency', on: 'all', shape: { delayMs: 50 } },
     { kind: 'partition-links', on: [{ from: 'n1', to: 'n2' }] },
-  ])('accepts an edited $kind without its optional fields', (action) => {
+  ])('accepts a hand-edited $kind action without its optional fields', (action) => {
     const plan = planWith(action);
     expect(parseFaultPlan('plan', plan)).toEqual(plan);
     expect(parseFaultPlan('plan', plan, [])).toEqual(plan);

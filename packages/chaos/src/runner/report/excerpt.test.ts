@@ -15,7 +15,7 @@ it('excerptOf keeps all of a small history', () => {
   expect(excerptOf(history, { bytes: 1e6, last }, [])).toEqual({ history });
 });
 
-it('excerptOf keeps both ends of a large history and the events around violations, and summarizes the whole history', () => {
+it('excerptOf reduces a large history to its two ends and the events around violations', () => {
   const violation = { sentence: 'wrong', operations: [1000, 2500, 4000] };
   const { history: kept, overview } = excerptOf(history, { bytes: 1e9, last }, [violation]);
   expect(kept.length).toBeLessThan(130);

@@ -57,7 +57,7 @@ it('a log without timestamps gets an excerpt without times, and a missing log ge
   expect(excerptLogs([{ node: 'n2', file: join(run, 'none.log') }], undefined, END)).toEqual([]);
 });
 
-it('the excerpt of a large log keeps the lines around the violation and the lines with its value, and counts the omitted bytes', () => {
+it('the excerpt of a large log keeps the lines that are near the violation or mention its value', () => {
   const lines = linesOf(writeLog(run, 'n1', chatter(10_000)), storyAt(6000, '1234'));
   const kept = lines.filter(([, text]) => typeof text === 'string').map(([time]) => time);
   const omitted = lines.reduce((sum, [, gap]) => sum + (typeof gap === 'string' ? 0 : gap.bytes), 0);

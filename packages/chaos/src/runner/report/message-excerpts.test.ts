@@ -25,7 +25,7 @@ it.each([
   expect(findCarried(textOf(body), [{ key, value: '3' }])).toBe(part);
 });
 
-it("a message excerpt includes a message with the violation's value, however many heartbeats are closer in time", async () => {
+it("a message excerpt prefers a message with the violation's value to heartbeats that are closer in time", async () => {
   const write = { process: 0, f: 'write', key: '7', value: 3, node: 'n0' };
   const history = [
     { ...write, index: 0, time: 100, type: 'invoke' },
@@ -45,7 +45,7 @@ it("a message excerpt includes a message with the violation's value, however man
 it.each([
   ['the answer that contradicts the others', {}, [2, 0]],
   ['a write that dates the violation', { at: 0 }, [0, 2]],
-])('the message excerpts begin with the messages around %s', async (_, dated, subjects) => {
+])('the first message excerpt is centred on %s', async (_, dated, subjects) => {
   const history = ['write', 'read'].flatMap((f, at) =>
     ['invoke', 'ok'].map((type, end) => {
       const index = 2 * at + end;

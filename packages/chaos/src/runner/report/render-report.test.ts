@@ -18,7 +18,7 @@ describe('renderReport', () => {
     ]);
   });
 
-  it('cannot be made to add scripts, styles or images by hostile values', () => {
+  it('does not let hostile values inject scripts, styles or images', () => {
     const hostile = { ...input.experiment, name: '</script><script>alert(1)</script></style><img src=x>' };
     const html = renderReport({ ...input, experiment: hostile });
     expect(html.match(/<script/g)).toHaveLength(3);

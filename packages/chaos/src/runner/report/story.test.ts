@@ -56,7 +56,7 @@ function outline(story: Story | undefined): string[] | undefined {
   );
 }
 
-it('the story of a lost write shows the write, the later faults, steps and leaders, and the read that lacks the write', () => {
+it('the story of a lost write shows the events from the write to the read that lacks it', () => {
   const leader = (description: string, at: number) =>
     ({ kind: 'leader', description, time: at * SECOND }) as const;
   const story = tell(
@@ -112,7 +112,7 @@ it("a story includes a failed write that only the violation's sentence mentions"
   ]);
 });
 
-it('the story of a crash includes the preceding faults, and the steps that an older release stored as text', () => {
+it('the story of a crash includes the preceding faults, even in the format of an older release', () => {
   const evidence = 'at 500 ms n1 paused; at 1 min 2 s n1 resumed';
   const story = tell(
     'crashes',
@@ -224,7 +224,7 @@ it('a story shows the last read that contains a lost element and the first read 
   ]);
 });
 
-it('a story remarks that no fault was active during the write, unless a fault was being injected at that time', () => {
+it('a story points out when no fault was active during the write', () => {
   const remark = (window: FaultWindow) =>
     tell('set', LOST, { operations: [ADD, FINAL_READ], windows: [window] })?.remark;
   expect(remark(fault('later', 15, 20))).toMatch(

@@ -112,7 +112,7 @@ it.each<[string, Flaw]>([
     ({ store }, { f }) => (store.count >= 250 && f === 'add' ? CROSS_DEVICE : undefined),
   ],
 ])(
-  'the runner repeats the run without its own disk if the system %s only with that disk',
+  'the runner repeats the run without its test disk if that disk breaks the system: it %s',
   async (_, flaw) => {
     const { results, servers } = await run((server, ...rest) =>
       server.has('disk') ? flaw(server, ...rest) : undefined,
@@ -130,7 +130,7 @@ it.each<[string, Flaw]>([
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
 ])(
-  "the runner keeps the verdict and blames no aid if the system %s with the runner's disk",
+  'the runner does not blame its test disk if the system %s',
   async (_, flaw) => {
     const { experiment, results, servers } = await run((server, ...rest) =>
       server.has('disk') ? flaw(server, ...rest) : undefined,
@@ -147,7 +147,7 @@ it.each<[string, Flaw]>([
     ({ store }, { f }) => (store.count < 5 && f === 'read' ? { type: 'ok', value: [-1] } : undefined),
   ],
 ])(
-  'for a system that %s, the summary says how to run without the aids and what is then untested',
+  "the summary says how to run without the runner's disk and clock if the system %s",
   async (_, flaw) => {
     const { experiment, results, servers } = await run(flaw);
     expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
@@ -186,7 +186,7 @@ it('the summary says only once, under `Untested`, what to install for the clock 
   expect(untested.split(reason)).toHaveLength(2);
 });
 
-it('the runner names the aid that it left out, and keeps the folder of the first run but not the folder of a failed start', async () => {
+it('the runner reports that it repeated a run without its clock, and keeps the folder of the first run', async () => {
   const { experiment, results, folder } = await run((server) => (server.has('clock') ? REFUSED : undefined));
   expect(summarize(experiment, results, '')).toMatch(
     /VALID.*\nAssumed: +The system does not work with the runner's clock.*clock faults are untested.*first run.*\n.*except: \['clock'\]/,
@@ -196,12 +196,12 @@ it('the runner names the aid that it left out, and keeps the folder of the first
   expect(await realpath(join(parent, 'latest'))).toBe(await realpath(folder.path));
 });
 
-it('the runner leaves out both aids if each of them breaks the system', async () => {
+it('the runner does without both its disk and its clock if each of them breaks the system', async () => {
   const { results, servers } = await run(({ aids }) => (aids.length > 0 ? REFUSED : undefined));
   expect([results.verdict, servers.at(-1)?.aids]).toEqual(['valid', []]);
 });
 
-it('the runner leaves out an aid that prevents the start, and reports a start that also fails without aids', async () => {
+it('the runner does without its test disk if that disk prevents the system from starting', async () => {
   const failsIf = (fails: (server: Server) => boolean) => (server: Server) => {
     if (fails(server)) server.start = () => Promise.reject(new ChaosError('environment_failed', 'no start'));
   };
@@ -231,7 +231,7 @@ it("the runner finds a bug that needs a clock jump even if the system does not w
   expect(servers.length).toBe(2);
 });
 
-it('the runner still reports a wrong answer if an aid also stops the system', async () => {
+it('the runner still reports a wrong answer if its test disk also makes writes fail', async () => {
   const { results } = await run((server, { f, value }) => {
     if (server.number === 0 && f === 'read') return { type: 'ok', value: [value ?? -1] };
     return server.has('disk') && f === 'add' ? REFUSED : undefined;
@@ -239,7 +239,7 @@ it('the runner still reports a wrong answer if an aid also stops the system', as
   expect(results.verdict).toBe('invalid');
 });
 
-it('the runner keeps an aid if the test names a fault that needs it', async () => {
+it('the runner keeps controlling the clock if the test names a clock fault', async () => {
   const named = { nemesis: nemesis({ faults: ['clock-jump'] }) };
   const { results, servers } = await run((server) => (server.has('clock') ? REFUSED : undefined), named);
   expect([results.verdict === 'valid', servers.length]).toEqual([false, 1]);
@@ -249,7 +249,7 @@ it.each([
   [true, 'unknown', 'reused_test'],
   [false, 'valid', undefined],
 ])(
-  'a test that is repeated without being loaded again (keeps state: %s) is %s',
+  'a test that is repeated without being reloaded is judged by whether it keeps state (%s: %s)',
   async (keeps, verdict, code) => {
     const acknowledged: Json[] = [];
     const workload: Workload = {

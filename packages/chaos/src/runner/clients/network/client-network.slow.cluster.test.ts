@@ -17,7 +17,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
     expect(runs.map(({ results }) => results.verdict)).toEqual(['valid', 'valid']);
   });
 
-  it('can be external programs, and faults cut and delay their links', async () => {
+  it('can be external programs whose links are cut and delayed by faults', async () => {
     const nemesis = ['client-partition', 'client-latency', 'kill:db'];
     const { results } = await runShop({
       system,
@@ -46,7 +46,7 @@ describe.runIf(hasNamespaces() && HAS_PYTHON)('clients that follow advertised ad
   });
 });
 
-it('client-partition exposes a client that reports a broken connection as a definite failure, even behind proxies', async () => {
+it('client-partition exposes a client that treats a broken connection as a definite failure', async () => {
   const client: Client = async (node, context) => {
     const connection = await shopClient(node, context);
     return {

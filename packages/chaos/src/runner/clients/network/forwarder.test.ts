@@ -54,7 +54,7 @@ it.each([undefined, 'request'])(
   },
 );
 
-it('the forwarder resets a connection that a relay closes without reading, even if the link delayed the connection attempt', async () => {
+it("the forwarder passes on a relay's immediate close as a reset, even over a delayed link", async () => {
   const { ending } = await forward(
     (socket) => socket.destroy(),
     true,
@@ -67,7 +67,7 @@ it.each<[string, (socket: Socket) => unknown, boolean, string?]>([
   ['at once, if it is no relay', (socket) => socket.end(), false],
   ['after a greeting', (socket) => socket.end('busy'), true],
   ['after it has read a request', (socket) => socket.once('data', () => socket.destroy()), true, 'request'],
-])('the forwarder passes on an orderly close if the target closes %s', async (_, serve, isRelay, request) => {
+])("the forwarder passes on the target's orderly close (%s)", async (_, serve, isRelay, request) => {
   const { ending } = await forward(serve, isRelay);
   expect(await ending(request)).toBe('end');
 });

@@ -68,7 +68,7 @@ it('a download keeps the bandwidth of a slow link while other connections send v
   expect(download.client.received).toBe(100_000);
 });
 
-it('after a cut has healed, the bytes that it held back are delayed by the latencies that are still in force', async () => {
+it('bytes that a cut held back are delayed only by the latencies that remain when it heals', async () => {
   for (const delayMs of [100, 200, 400]) links.shape(String(delayMs), [DOWN], { delayMs });
   links.addRule('cut', { action: 'drop', links: [DOWN] });
   const { client, node } = open();

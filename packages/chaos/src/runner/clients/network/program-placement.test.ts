@@ -28,11 +28,11 @@ describe('a program that logs a failed name lookup', () => {
     expect(() => timeOut(afterSuccess(true))).toThrow(`cannot reach an address (${NO_NAME})`);
   });
 
-  it('stays in the namespace if it has looked up no name itself', () => {
+  it('stays in the network namespace if it has made no lookup of its own', () => {
     expect(timeOut(afterSuccess(false))).toEqual(['namespace']);
   });
 
-  it('stays in the namespace if it logs the same error for operations that succeed', () => {
+  it('stays in the network namespace if it also logs that error for successful operations', () => {
     expect(timeOut(afterSuccess(true, NO_NAME))).toEqual(['namespace']);
   });
 });

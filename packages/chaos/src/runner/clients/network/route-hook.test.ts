@@ -7,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { runCommand } from '../../environment/process/run-command.ts';
 import { ROUTE_HOOK } from './route-hook.ts';
 
-it("the route hook connects a Node.js program to a node by the node's name and by its address", async () => {
+it('the route hook lets a Node.js program reach a node by name and by address', async () => {
   const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');

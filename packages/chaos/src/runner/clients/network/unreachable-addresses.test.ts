@@ -26,7 +26,7 @@ describe('an address that was never reached', () => {
     expect(() => fail(NONE, 'getaddrinfo ENOTFOUND db3')).toThrow('cannot reach db3:27017');
   });
 
-  it('ends a run in which the driver waits for it without reporting an error', () => {
+  it('ends the run if the driver silently keeps waiting for that address', () => {
     expect(() => afterAttempt().addresses.checkStart(10_000)).toThrow('cannot reach db3:27017 (no answer)');
   });
 

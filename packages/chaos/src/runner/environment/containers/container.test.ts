@@ -13,7 +13,7 @@ const STOPPED = JSON.stringify([
 it.skipIf(process.platform === 'win32').each([
   ['refused', 'exit 1', false],
   ['did not answer', 'kill -9 $$', true],
-])("a container distinguishes the runner's kill from a crash if the engine %s", async (_, end, wasKilled) => {
+])('a container tells a kill from a crash after a failed kill request (the engine %s)', async (_, end, wasKilled) => {
   const folder = await mkdtemp(join(tmpdir(), 'seaworthy-container-'));
   onTestFinished(async () => {
     vi.unstubAllEnvs();

@@ -73,7 +73,7 @@ describe('behind proxies', () => {
     );
   });
 
-  it('a bypass by a native program cannot be ruled out if its sockets cannot be listed', async () => {
+  it('a direct connection by a native program cannot be ruled out if its sockets cannot be listed', async () => {
     await expect(findIn(undefined)).rejects.toThrow('without /proc or lsof');
     await expect(findIn([])).rejects.toThrow('cannot see the process that listens');
   });

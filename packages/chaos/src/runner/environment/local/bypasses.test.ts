@@ -58,7 +58,7 @@ describe.each(LISTINGS)('the sockets of local nodes, from %s,', (_, list) => {
     });
   });
 
-  it('show UDP sockets that can reach each other, but not a socket that is connected elsewhere', async () => {
+  it('show which UDP sockets can reach each other', async () => {
     const [a, b] = await Promise.all([
       start('a', bindUdp()),
       start('b', bindUdp()),

@@ -43,7 +43,7 @@ async function awaitLoss(environment: Environment): Promise<void> {
 describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s', (name) => {
   const choice = name as EnvironmentChoice;
 
-  it('clients reach all five ports of a node during a cut, and their connections to a dead node are refused', async () => {
+  it('clients can reach every port of a live node during a cut', async () => {
     const ports = { a: 80, b: 7002, c: 7003, d: 7004, e: 7005 };
     const { environment, port } = await create(choice, gossip({ ports }));
     await start(environment);
@@ -70,7 +70,7 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
     );
   });
 
-  it('a node is set up once the previous node listens, and is set up again only after a wipe', async () => {
+  it('a node is set up only once the previous node listens', async () => {
     const seen: unknown[] = [];
     const setUp = async ({ id }: { id: string }) => seen.push([id, await environment.listens?.('n1')]);
     const { environment, port } = await create(choice, gossip({ ports: { only: 7000 }, setUp }));
@@ -130,7 +130,7 @@ describe('UDP', () => {
   const system = gossip({ ports: { client: '53/udp', gossip: '7946/udp' } });
 
   it.runIf(HAS_NAMESPACES)(
-    'can be cut in one direction in network namespaces, which the choice `local` selects',
+    'can be cut in one direction in network namespaces',
     async () => {
       const { environment, port } = await create('local', system);
       expect(environment.description).toContain('in network namespaces');
@@ -158,7 +158,7 @@ describe('UDP', () => {
 });
 
 it.runIf(HAS_NAMESPACES)(
-  'the start fails with advice on where to listen if a node listens on its own loopback',
+  'a node that listens only on loopback fails the start, with advice on where to listen',
   async () => {
     const listen = "require('net').createServer().listen(7000, '127.0.0.1')";
     const system = defineSystem({

@@ -37,7 +37,7 @@ describe('nodes that tell each other their addresses', () => {
       .some((line) => line.includes('"configuration"') && NODES.every((id) => line.includes(`"${id}:`)));
   };
 
-  it('are still cut off from each other, however they learned the addresses', async () => {
+  it('can still be cut off from each other', async () => {
     const first = await until('a leader', leader, { retryOnError: true });
     await until('the addresses', async () => (await Promise.all(NODES.map(hasLearned))).every(Boolean), {
       retryOnError: true,

@@ -87,7 +87,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     ['by tsx', '"$NODE" "$TSX" server.cjs'],
     ['as a cluster', '"$NODE" cluster.cjs'],
     ['in a worker with variables of its own', '"$NODE" worker.cjs'],
-  ] as const)('jumps for a Node.js server that is started %s', async ([, line]) => {
+  ] as const)('jumps for a Node.js server (started %s)', async ([, line]) => {
     const { environment, ask } = await start(line);
     const context = contextOf(environment, 'n1');
     expect(await clockJump.unsupported?.(environment)).toBeUndefined();
@@ -103,7 +103,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     expect(await clockJump.leftOver?.(jump, context)).toBeUndefined();
   });
 
-  it("keeps its offset across a restart, without affecting the timers or the command's own NODE_OPTIONS", async () => {
+  it('keeps its offset when the node restarts', async () => {
     const { environment, ask } = await start('"$NODE" server.cjs', { NODE_OPTIONS: '--title=own' });
     await environment.kill('n1');
     await environment.setClock('n1', { ...JUMP.setting, clocks: 'wall-and-monotonic' });
@@ -145,7 +145,7 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /permission prevents/],
     ['a script that restricts Node.js', '"$NODE" $RESTRICTED -e "$SERVER"', /started again without/],
   ] as const)(
-    'is not controlled for %s, and the reason says what to install',
+    'cannot be controlled for %s, and the message says what to install',
     async ([, line, reason], { skip }) => {
       skip(findProgram('perl', pathWithSbin()) === undefined);
       const { environment, ask } = await start(line, { RESTRICTED: restricted, SERVER });

@@ -58,7 +58,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     return { node, pids };
   }
 
-  it("cause no exit report if the runner notices the launcher's exit only after it has killed the daemon", async () => {
+  it("cause no exit report if their launcher's exit is noticed only after a kill", async () => {
     const [go, onExit] = [join(folder, 'go'), vi.fn()];
     const argv = ['sh', '-c', 'until [ -e "$0" ]; do :; done; setsid sleep 600 &', go];
     const node = new NodeProcess('n1', { argv }, join(folder, 'log'), onExit);
@@ -90,7 +90,7 @@ describe.runIf(process.platform === 'linux')('the processes of a node', () => {
     expect(other.pids().map(stateOf)).toEqual([expect.stringMatching(/^[RSD]$/)]);
   });
 
-  it('are all signalled before any new process listing if two nodes are paused together', async () => {
+  it('are signalled without waiting for a process listing when two nodes are paused together', async () => {
     const both = [await start(SERVER), await start(SERVER)];
     for (const { node } of both) node.pids();
     const [signals, listings] = [vi.spyOn(process, 'kill'), vi.spyOn(ProcessTree.prototype, 'members')];

@@ -5,7 +5,7 @@ import { parsePs } from './process-table.ts';
 import { ProcessTree } from './process-tree.ts';
 
 it.skipIf(process.platform === 'win32')(
-  'a process that reuses the id of a member is not signalled',
+  'an unrelated process that reuses a pid from the process tree is not signalled',
   async () => {
     const outsider = new TestProcess('sleep', ['600'], { detached: true, stdio: 'ignore' });
     onTestFinished(() => void outsider.child.kill('SIGKILL'));

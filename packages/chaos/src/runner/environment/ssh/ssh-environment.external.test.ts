@@ -61,7 +61,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
       accept: (left) => left.length === 0,
     });
 
-  it('the runner starts, pauses, kills and partitions nodes that run as their user, fetches their logs, and leaves nothing behind', async () => {
+  it('the runner injects faults into remote nodes, and leaves nothing behind', async () => {
     const { call, create, ask, directory } = startRunner();
     await create({}, { system: { user: 'tester', requires: { perl: 'apt-get install perl' } } });
     const first = await ask('n2');
@@ -134,7 +134,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
   });
 
   it.runIf(HAS_CPU_QUOTAS && HAS_FAKETIME && HAS_TIME_NAMESPACES)(
-    'the runner sets clocks and limits the processor, and the machines undo both after the runner gets SIGKILL',
+    'the machines undo clock settings and CPU limits after the runner gets SIGKILL',
     async () => {
       const { child, call, create, ask } = startRunner();
       await create({}, { facilities: ['clock', 'cpu'], system: { user: 'tester' } });
@@ -180,7 +180,7 @@ describe.runIf(HAS_SSHD)('machines over SSH', () => {
     await untilClean();
   });
 
-  it('the runner names the host and the cause if a machine cannot be used, and leaves nothing on the other machines', async () => {
+  it('the runner names the host and the cause if a machine cannot be used', async () => {
     const { create } = startRunner();
     const { folder } = machines;
     const refuses = async (cause: RegExp, ...args: Parameters<typeof create>) => {

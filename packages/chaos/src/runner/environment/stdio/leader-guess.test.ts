@@ -59,7 +59,7 @@ it('LeaderGuess forgets a leader that no node answers', () => {
   expect(repeat(1, 100, () => round('n1', []))).toEqual(new Set());
 });
 
-it('LeaderGuess finds no leader in periodic gossip, in bursts, or if each node forwards its own requests', () => {
+it("LeaderGuess does not mistake gossip, bursts or forwarded requests for a leader's heartbeats", () => {
   const { round, repeat } = cluster();
   const random = new SeededRandom(1);
   expect(repeat(50, 100, () => NODES.forEach((node) => round(node)))).toEqual(new Set());

@@ -40,7 +40,7 @@ describe('the services', () => {
     expect([1, '1'].map((key) => ask({ type: 'read', key })['type'])).toEqual(['read_ok', 'error']);
   });
 
-  it('let a reader of seq-kv lag, but never let it see an older state again or miss writes that preceded its own', () => {
+  it('allow stale reads from seq-kv, but keep them sequentially consistent', () => {
     const firsts = times(30, (seed) => {
       const ask = service('seq-kv', seed);
       times(100, (value) => ask({ type: 'write', value }));

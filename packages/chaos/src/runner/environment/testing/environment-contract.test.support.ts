@@ -45,7 +45,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
   const reachEachOther = async (): Promise<boolean> => (await onReply()).length === ALL.length;
 
   describe('links', () => {
-    it('are cut in one direction and in both, and heal', async () => {
+    it('can be cut in one or both directions, and healed', async () => {
       await environment.cut([{ from: 'n1', to: 'n2' }]);
       await until('n2 to stop hearing n1', async () => !(await onReply()).includes('n1>n2'), RETRY);
       expect(await environment.probe({ from: 'n1', to: 'n2' })).toBe(false);
@@ -142,7 +142,7 @@ export function environmentContract(make: () => Promise<Environment>): void {
       await until('all nodes to hear each other', reachEachOther, RETRY);
     });
 
-    it('adds a node, releases it, and reuses its name for a new node without data', async () => {
+    it('can reuse the name of a released node for a new node without data', async () => {
       const pool = environment.pool as NodePool;
       await pool.add('n4', ['n1', 'n3']);
       await until('n4 to answer', () => send(node('n4')), RETRY);

@@ -59,7 +59,7 @@ describe('kill-all', () => {
     expect(lines.at(-1)?.value).toMatchObject({ id: 'f2', status: 'installed' });
   });
 
-  it('counts as installed only if no node survives', async () => {
+  it('is confirmed only if no node survives', async () => {
     const environment = new ScriptedEnvironment();
     expect(await nest(environment, [{ kind: 'kill-all' }])).toMatchObject([
       { status: 'installed', measured: { nodes: 5 } },
@@ -78,7 +78,7 @@ describe('a fault on a minority or majority of the nodes', () => {
     ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
     ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
   ])(
-    "%s hits its target and the next nodes in the plan's order, in a cluster of five",
+    '%s hits its target and the nodes that follow it in the plan',
     async (kind, nodes, description) => {
       const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
       expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
@@ -87,7 +87,7 @@ describe('a fault on a minority or majority of the nodes', () => {
     },
   );
 
-  it('counts as installed only if it has affected every one of its nodes', async () => {
+  it('is confirmed only if it has affected every one of its nodes', async () => {
     const environment = new ScriptedEnvironment();
     environment.kill = async (node) => void (node !== 'n5' && environment.down.add(node));
     expect(await nest(environment, [{ kind: 'kill-majority', ...plan }])).toMatchObject([
@@ -112,7 +112,7 @@ describe('a partition', () => {
     ]);
   });
 
-  it('that flaps is not mistaken for a leaking cut, and heals at least once even if its time is up', async () => {
+  it('that flaps is not mistaken for a cut that leaks', async () => {
     const flap = async (cutMs: number, heals: number): Promise<unknown> => {
       const environment = new ScriptedEnvironment();
       const context = contextOf(environment, 'n1');
@@ -128,7 +128,7 @@ describe('a partition', () => {
     expect(await flap(3_600_000, 0)).toMatchObject({ status: 'installed', measured: { heals: 1 } });
   });
 
-  it('in a ring of three cuts a link of the leader', async () => {
+  it("of three nodes into a ring cuts one of the leader's links", async () => {
     const environment = Object.assign(new ScriptedEnvironment(), {
       nodes: ['n1', 'n2', 'n3'].map(addressOf),
     });
@@ -160,7 +160,7 @@ describe('a partition', () => {
 describe('overlapping faults', () => {
   const killN1 = { kind: 'kill', target: { prefer: 'anybody', draw: 0 } };
 
-  it('still confirm a partition by the lost traffic that was counted before its node was killed', async () => {
+  it('still confirm a partition if its node is killed after traffic was dropped', async () => {
     const environment = new ScriptedEnvironment();
     const kill = environment.kill.bind(environment);
     environment.kill = (node) => {
@@ -174,7 +174,7 @@ describe('overlapping faults', () => {
     ]);
   });
 
-  it('do not treat a cut as failed if the leader stays while another node is down', async () => {
+  it('do not expect a cut to depose the leader while another node is down', async () => {
     const [cut] = await nest(withLeadership('elected'), [{ kind: 'partition-leader' }, killN1]);
     expect(cut?.measured).not.toHaveProperty('leadsAsBefore');
   });

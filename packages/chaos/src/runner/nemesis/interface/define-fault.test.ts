@@ -28,7 +28,7 @@ async function inject(changes: object): Promise<{ records: FaultRecord[]; outcom
 }
 
 describe('a fault that a test defines', () => {
-  it('hits the node that the seed chose, receives the fields of its plan, and is recorded with its colour and evidence', async () => {
+  it('is injected as planned, and recorded with its evidence', async () => {
     const start = vi.fn();
     const { records } = await inject({ colour: '#c41', plan: () => ({ bytes: 5 }), start });
     const node = records[0]?.nodes[0];
@@ -70,7 +70,7 @@ describe('a fault that a test defines', () => {
   });
 
   it.each([throws, () => undefined, async () => ({}), () => ({ ms: Number.NaN }), () => ({ kind: 'kill' })])(
-    'is reported as `bad_test` if its plan is not JSON (%#)',
+    'is reported as `bad_test` if its plan is invalid (%#)',
     async (plan) => {
       await expect(inject({ plan })).rejects.toMatchObject({ code: 'bad_test' });
     },

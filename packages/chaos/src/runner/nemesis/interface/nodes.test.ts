@@ -9,7 +9,7 @@ import { chooseNode } from './nodes.ts';
 useVirtualTime();
 
 it.each(['kill', 'partition-leader'] as const)(
-  'if two nodes claim to lead and report no terms, %s hits the newer leader',
+  '%s hits the newer of two leaders, even if they report no terms',
   async (kind) => {
     const environment = new ScriptedEnvironment();
     const leaders = ['n4'];
@@ -29,7 +29,7 @@ it.each(['kill', 'partition-leader'] as const)(
   },
 );
 
-it('chooseNode picks a node whose role can lead if the target is the leader and there is none', async () => {
+it('chooseNode falls back to a node that could lead if there is no leader to target', async () => {
   const environment = new ScriptedEnvironment();
   environment.leader = undefined;
   environment.nodes = environment.nodes.map((node, at) => ({ ...node, role: at < 2 ? 'data' : 'sentinel' }));

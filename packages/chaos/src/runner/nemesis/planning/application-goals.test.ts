@@ -12,7 +12,7 @@ it.each<[string, boolean, string[], string[], string[]]>([
   ['an API that a worker needs too', true, [], ['worker>api'], ['pauses front']],
   ['a stateless service behind one that is no proxy', false, [], [], []],
 ])(
-  'a default run leaves the expected long faults to a thorough run for %s',
+  'the planner decides which long faults only a thorough run needs: %s',
   (_, hasProxy, withVolume, moreCalls, deferred) => {
     const application: Application = {
       services: NODES.map((name) => ({

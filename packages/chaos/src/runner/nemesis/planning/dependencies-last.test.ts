@@ -31,7 +31,7 @@ function orderWith(kind: string, application: Application, target: Target): stri
 
 describe('with a single database', () => {
   it.each(['kill-all', 'power-loss-all', 'rolling-restart', 'kill-majority', 'kill-minority'])(
-    '%s comes before the faults of the database, since it restarts workers whatever its target is',
+    '%s restarts workers, so it comes before the faults of the database',
     (kind) => {
       const target: Target = { prefer: 'anybody', draw: 0, node: 'db' };
       expect(orderWith(kind, shopOn(['db']), target)).toEqual([kind, 'kill']);
@@ -50,12 +50,12 @@ describe('with a cluster of databases', () => {
     },
   );
 
-  it("a kill of the databases' majority keeps its place among their other faults", () => {
+  it('a kill of a majority of the databases is not moved ahead of their other faults', () => {
     expect(orderWith('kill-majority', shop, leader)).toEqual(['kill', 'kill-majority']);
   });
 });
 
-it('withDependenciesLast restarts each service after the services that need it, and a service without known traffic after the workers', () => {
+it('withDependenciesLast restarts each service after the services that need it', () => {
   const names = ['db', 'pool', 'queue', 'mail', 'worker'];
   const needs = (from: string, to: string) => ({ from, to, isDeclared: true, isSeen: true });
   const application = {

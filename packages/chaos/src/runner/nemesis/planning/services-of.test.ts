@@ -29,7 +29,7 @@ it.each<[Record<string, number>, Partial<SystemUnderTest>, string[] | undefined]
   [{ primary: 1, standby: 2 }, {}, undefined],
   [{ proxy: 1, primary: 1, standby: 2 }, { rolesWithoutStatus: ['proxy'] }, ['primary+standby', 'proxy']],
   [{ api: 2, db: 1 }, NO_LEADER, ['api', 'db']],
-])('given the nodes %j and the system %j, servicesOf finds the services %j', (counts, system, names) => {
+])('servicesOf groups nodes into services (nodes: %j, system: %j, services: %j)', (counts, system, names) => {
   expect(servicesOf(environmentOf(counts, system))?.map(({ name }) => name)).toEqual(names);
 });
 

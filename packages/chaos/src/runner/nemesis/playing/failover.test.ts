@@ -64,46 +64,46 @@ function cluster(
 }
 
 describe.each(['elected', 'none'] as const)('a fault in a system whose leadership is %s', (leadership) => {
-  it('is held until another node has taken over and has had time to accept writes', async () => {
+  it('lasts until another node has taken over and has had time to accept writes', async () => {
     expect(await cluster(leadership, 10_000)('partition-one', 'n1')).toEqual({
       lastedMs: 12_000,
       ...(leadership === 'elected' && { failoverMs: 10_000 }),
     });
   });
 
-  it('is held until a quick failover has happened, even if it was planned to be shorter', async () => {
+  it('lasts until the failover, even if it was planned to be shorter', async () => {
     expect(await cluster(leadership, 1800)('kill', 'n1', 1200)).toEqual({ lastedMs: 2100 });
   });
 
-  it('is not held if it spares the leader', async () => {
+  it('is not prolonged if it spares the leader', async () => {
     expect(await cluster(leadership, 10_000)('kill', 'n3')).toEqual({ lastedMs: 3000 });
   });
 
-  it('is not held again once a wait for a failover has timed out', async () => {
+  it('is not prolonged if an earlier wait for a failover has timed out', async () => {
     const play = cluster(leadership, Infinity);
     expect((await play('kill', 'n1')).lastedMs).toBe(leadership === 'none' ? 20_000 : 35_000);
     expect(await play('partition-one', 'n1')).toEqual({ lastedMs: 3000 });
   });
 });
 
-it('a fault on the leader is held even if a late status reply has left the leader unknown', async () => {
+it('a fault on the leader is prolonged even if a late status reply has left the leader unknown', async () => {
   const play = cluster('elected', 13_000, false);
   expect(await play('partition-one', 'n3')).toEqual({ lastedMs: 3000 });
   expect(await play('partition-one', 'n1')).toEqual({ lastedMs: 12_000 });
 });
 
-it('a fault on the leader is held until the new leader has accepted a write, but only up to a limit', async () => {
+it('a fault on the leader is prolonged, up to a limit, until the new leader has accepted a write', async () => {
   expect((await cluster('elected', 2000, true, 7000)('partition-leader', 'n1')).lastedMs).toBe(7000);
   expect((await cluster('elected', 4000, true, Infinity)('partition-leader', 'n1')).lastedMs).toBe(14_000);
 });
 
-it('only the first isolation is held while a deposed leader keeps claiming to lead', async () => {
+it('only the first isolation is prolonged if a deposed leader keeps claiming to lead', async () => {
   const play = cluster('elected', 2000, false, 0, 'n1');
   expect((await play('partition-leader', 'n1')).lastedMs).toBe(15_000);
   expect((await play('partition-one', 'n1')).lastedMs).toBe(3000);
 });
 
-it('a fault is not held for a primary that never fails over', async () => {
+it('a fault is not prolonged for a primary that never fails over', async () => {
   expect(await cluster('fixed', Infinity)('partition-leader', 'n1')).toEqual({ lastedMs: 3000 });
 });
 

@@ -48,7 +48,7 @@ describe('a nemesis', () => {
     expect(lines.filter(({ f }) => f === 'start').map(({ atMs }) => atMs)).toEqual(starts);
   });
 
-  it('waits for a node that was restarted during another fault, once that other fault has ended', async () => {
+  it('waits for a restarted node after an overlapping fault has ended', async () => {
     const environment = new ScriptedEnvironment();
     environment.restart = () => Promise.resolve();
     const during = (nowMs: number): void => void (nowMs >= 12_000 && environment.down.clear());
@@ -81,7 +81,7 @@ describe('a nemesis', () => {
     });
   });
 
-  it('waits for a leader to cut off, and does not cut off another node instead', async () => {
+  it('waits until there is a leader to cut off, instead of cutting off another node', async () => {
     const environment = new ScriptedEnvironment();
     const plan = one({ kind: 'partition-leader', target: LEADER });
     environment.leader = undefined;
@@ -176,7 +176,7 @@ describe('a nemesis', () => {
     expect(lines[3]?.value).toMatchObject({ id: 'f2', status: 'installed' });
   });
 
-  it('keeps both cuts when two partitions overlap, and heals each cut when its own partition ends', async () => {
+  it('heals two overlapping partitions independently', async () => {
     const environment = new ScriptedEnvironment();
     const first = { kind: 'partition-one-way', target: LEADER, way: 'mute' } as const;
     const second = { kind: 'partition-one-way', target: LEADER, way: 'deaf' } as const;
@@ -208,7 +208,7 @@ describe('a nemesis', () => {
     expect(cuts).toBe(2);
   });
 
-  it('shortens neither a fault nor the gap before it when another fault took longer', async () => {
+  it('does not shorten later faults or gaps to make up for a delay', async () => {
     const environment = new ScriptedEnvironment();
     const plan: PlannedFault[] = [
       { id: 'a', startMs: 1000, stopMs: 4000, action: { kind: 'kill', target: LEADER } },

@@ -21,7 +21,7 @@ const kill: FaultWindow = {
 };
 
 describe('clockLines', () => {
-  it('counts a monotonic clock from the first reading of each incarnation', () => {
+  it('measures a monotonic clock from its first reading after each start of the node', () => {
     const samples = [
       sample('n1', 10, -1500),
       sample('n1', 20, -1400),
@@ -38,7 +38,7 @@ describe('clockLines', () => {
     expect(line!.incarnations.flat().every((each) => each.wallOffsetMs === 1)).toBe(true);
   });
 
-  it('shows no offset after a restart within a sequence, or after a crash', () => {
+  it('does not show a crash or a restart within a sequence as a clock offset', () => {
     const note = (time: number, value: object) =>
       ({ process: 'nemesis', f: 'note', time, value }) as HistoryEvent;
     const stops = stopsOf([

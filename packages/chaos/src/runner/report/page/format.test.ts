@@ -32,7 +32,7 @@ describe('format', () => {
     ]);
   });
 
-  it('formats a moment with the precision that the step needs', () => {
+  it('formats a time with the precision that the step size needs', () => {
     expect([format.moment(30e9, 10e9), format.moment(30.25e9, 5e7), format.moment(1, 1)]).toEqual([
       '30 s',
       '30.25 s',

@@ -12,7 +12,7 @@ it('the log search finds a numeric key only where the log labels it as a key', (
   expect(linesWithKey('2', [...named, "'value': 2", 'key 21, term 2'])).toEqual(named);
 });
 
-it('the log search finds a key anywhere if the key is not a number, or if the log never labels it as a key', () => {
+it('the log search needs no label to find a non-numeric key, or a key that the log never labels', () => {
   expect(linesWithKey('k2', ['key=k2', 'put k2'])).toEqual(['key=k2', 'put k2']);
   expect(linesWithKey('2', ['put 2', 'put 3'])).toEqual(['put 2']);
 });

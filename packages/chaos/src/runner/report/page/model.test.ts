@@ -26,7 +26,7 @@ describe('model', () => {
 });
 
 describe('rows', () => {
-  it('puts a process that lost an answer and its successor into one row', () => {
+  it('puts a timed-out process and its successor into the same row', () => {
     const rows = makeRows(model);
     expect(rows).toHaveLength(10);
     expect(rows.some((row) => row.processes.length > 1)).toBe(true);

@@ -245,7 +245,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('labels its times, and shows the lines around a match and the last line of a stalled service', async () => {
+    it('shows the lines around a search match, and the last log line of a stalled service', async () => {
       const input = synthesize({ seconds: 75, operations: 50, processes: 1 });
       const value = { kind: 'stall', nodes: ['worker'], at: 60e9, description: 'worker stalled' } as const;
       const stall = { index: 1e6, time: 70e9, process: 'nemesis', type: 'info', f: 'note', value } as const;
@@ -304,7 +304,7 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
-    it('draws only the operations that can be told apart on the screen when there are a hundred thousand', async () => {
+    it('draws only the visually distinct operations of a very large run', async () => {
       await open(synthesize({ seconds: 600, operations: 104_000, processes: 20 }));
       const most = await page.evaluate(() => {
         const { context, timeline } = window.seaworthyReport;
@@ -356,7 +356,7 @@ describe.skipIf(!found)(
       expect(await seconds.jsonValue()).toBeCloseTo(43, -0.5);
     });
 
-    it('draws the cycle of transactions and the isolation levels, and links from the cycle to the timeline', async () => {
+    it('draws a cycle of transactions, and links from it to the timeline', async () => {
       await open(await skewedRun('serializable', '<img src=x onerror="window.pwned=true">'));
       expect(await page.locator('#violations h3').textContent()).toBe('write skew');
       expect(await page.locator('.step-key').count()).toBe(4);

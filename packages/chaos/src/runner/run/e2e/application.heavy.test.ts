@@ -206,7 +206,7 @@ it.each([
   [false, ['rolling-restart'], ['sequence-restarts', 'kill-majority']],
   [true, ['rolling-restart', 'sequence-restarts', 'kill-majority'], []],
 ])(
-  'the plan for replicas (talking to each other: %s) has %j and not %j',
+  'the faults for replicas depend on whether they talk to each other (%s: includes %j, omits %j)',
   async (hasPeerTraffic, has, lacks) => {
     const shop = new Shop({});
     const nodes = ['api1', 'api2', 'api3'];
@@ -245,13 +245,13 @@ describe('the thorough run of an application', () => {
       'a minute',
       /^liveness: worker did not resume after queue was restarted: .* a limit on the number of reconnection attempts/,
     ],
-  ] as const)('finds a worker that never resumes after %s', async (after, reason) => {
+  ] as const)('finds a worker that never resumes after an outage of its queue (%s)', async (after, reason) => {
     const { results } = await runShop({ resumes: [after, Infinity] }, fields);
     expect(results.reasons[0]).toMatch(reason);
   });
 
   it.each(['vanishing', 'a minute'] as const)(
-    'accepts a worker that resumes two minutes after %s',
+    'accepts a worker that resumes two minutes after an outage of its queue (%s)',
     async (after) => {
       const { results } = await runShop({ resumes: [after, 120_000] }, { ...fields, timeLimit: 150 });
       expect(results.reasons).toEqual([]);
@@ -301,12 +301,12 @@ describe('the default run of an application', () => {
     expect(results.reasons[0]).toMatch(reason);
   });
 
-  it('finds a worker that stops only if it loses its queue while it waits for a job', async () => {
+  it('finds a worker that gets stuck only if its queue fails while it is idle', async () => {
     const { results } = await runShop({ stuck: ['worker', 'after an outage without jobs'] });
     expect(results.reasons[0]).toContain('liveness: worker did not resume after queue was restarted');
   });
 
-  it('finds a stuck worker under a time limit too, and finds it again when the stored run is analyzed', async () => {
+  it('finds a stuck worker under a time limit, both during the run and in a later analysis', async () => {
     const { results, folder } = await runShop({ stuck: ['worker', 'after an outage'] }, { timeLimit: 60 });
     expect(results.reasons[0]).toContain('worker did not resume after queue was restarted');
     expect((await analyzeRun(folder, { workload: declared })).results.reasons).toEqual(results.reasons);
@@ -319,7 +319,7 @@ describe('the default run of an application', () => {
     ]);
   });
 
-  it('does not restart a worker that still holds an old job, even if it completes new jobs', async () => {
+  it('does not restart a worker that has left an old job unfinished', async () => {
     const { results } = await runShop({ retryMs: 'held' });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons.at(-1)).toMatch(/^the faults ended early, because accepted work was not done/);
@@ -343,7 +343,7 @@ describe('the default run of an application', () => {
     expect(results.reasons).toEqual([]);
   });
 
-  it('records an assumption if `done` sees no job done even without faults', async () => {
+  it('records an assumption if `done` never reports a finished job', async () => {
     const { results } = await runShop({}, { workload: { ...orders, done: { ...done, when: () => false } } });
     expect(results).toMatchObject({ verdict: 'valid', assumptions: [{ code: 'unseen_work' }] });
     expect(results.faults.windows.at(-1)?.nodes).toEqual(['queue']);
@@ -389,14 +389,14 @@ describe('an application without `done`', () => {
   });
 
   it.each(plans)(
-    'passes a %s run if it is correct, but the verdict rests on an assumption',
+    'passes a %s run, with an assumption, if it has no bug',
     async (_, fields) => {
       const { results } = await runShop({}, { ...fields, workload: orders });
       expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
     },
   );
 
-  it('gets a summary that names the assumption directly under the verdict, and is inconclusive if the test is strict', async () => {
+  it('is inconclusive in a strict test, and the summary names the assumption', async () => {
     const { results, summary } = await runShop({}, { workload: orders, strict: true });
     expect(results.causes?.map(({ code }) => code)).toEqual(['assumption']);
     expect(summary).toMatch(
@@ -452,7 +452,7 @@ describe('a system that is not an application, and declares `done`', () => {
     expect(results.reasons[0]).toMatch(/^liveness: the work did not resume after queue was restarted/);
   });
 
-  it('is valid if its jobs are merely slow, and no fault is skipped for lack of time', async () => {
+  it('is valid if its jobs are merely slow', async () => {
     const { results } = await runAsCluster({ momentMs: 12_000 }, { strict: true });
     expect(results).toMatchObject({ reasons: [], faults: { skipped: 0 } });
   });

@@ -81,7 +81,7 @@ describe('list-append beside kv', () => {
   it.each([
     [3, []],
     [500, [{ verdict: 'unknown' }]],
-  ])('with %i transactions, all failed, reports %j', async (count, reports) => {
+  ])('handles a history in which all %i transactions failed (reports: %j)', async (count, reports) => {
     const check = new HistoryCheck([], {}, besideCheckers(['list-append']));
     const recorder = new Recorder(null);
     recorder.subscribe((event) => check.observe(event));
@@ -93,7 +93,7 @@ describe('list-append beside kv', () => {
     expect(await check.finish()).toMatchObject(reports);
   });
 
-  it('is refused with a client that lacks transact, and if the main workload is list-append too', async () => {
+  it('is refused if the client or the main workload does not support the combination', async () => {
     const makeClient = (): TestClient => new FakeClient(undefined as never);
     await expect(run(true, { makeClient })).rejects.toThrow('needs a client with the method transact');
     await expect(run(true, { workload: 'list-append' })).rejects.toThrow('list-append beside kv or register');

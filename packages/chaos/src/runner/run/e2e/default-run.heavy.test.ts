@@ -19,7 +19,7 @@ import { run, type Cluster, type Traits } from '../testing/scripted-cluster.test
 
 useVirtualTime();
 
-it('a run that is stopped while it waits for a write does not conclude that the system needs an operator', async () => {
+it('a run that is stopped early does not conclude that the system needs manual recovery', async () => {
   const { results } = await run(
     { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
     {
@@ -91,7 +91,7 @@ it('the error about an answer that cannot be recorded names the node and the lat
   });
 });
 
-it('the error about a wrong answer does not suspect the system if the client has never worked', async () => {
+it('the error about a wrong answer does not blame the system if the client has never worked', async () => {
   let hasFault = false;
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => void (hasFault = true));
   const client = clientOf(() => (hasFault ? { type: 'ok', value: { cached: true } } : { type: 'fail' }));
@@ -140,7 +140,7 @@ it('the summary lists a re-elected leader only once', async () => {
   );
 });
 
-it('the summary of a single-node run mentions no majority, and counts the operations that a pause held up', async () => {
+it('the summary of a single-node run counts the operations that a pause delayed, and mentions no majority', async () => {
   let cluster: Cluster;
   const setUp = (made: Cluster): void => {
     cluster = made;
@@ -163,7 +163,7 @@ it('the summary of a single-node run mentions no majority, and counts the operat
   expect(pauses?.ok).toBeLessThan(pauses?.operations ?? 0);
 });
 
-it('the sequences cut a new leader off in two steps, and reconnect a deposed leader to a restarted node', async () => {
+it('sequence-leaders and sequence-lagging perform their steps in the expected order', async () => {
   const { results } = await run(
     {},
     { nemesis: nemesis({ faults: ['sequence-leaders', 'sequence-lagging'] }) },
@@ -182,7 +182,7 @@ it('the sequences cut a new leader off in two steps, and reconnect a deposed lea
   );
 });
 
-it('sequence-leaders holds the clients only while the second of three leaders is being cut off', async () => {
+it('sequence-leaders suspends the clients only while it cuts off the second of three leaders', async () => {
   /** For each leader: how many operations arrived while it was being muted. */
   const arrived: number[] = [];
   const setUp = (cluster: Cluster): void => {
@@ -224,7 +224,7 @@ it.each([
   [1, 'installed'],
   [0, 'indeterminate'],
 ])(
-  'sequence-delays delays only the packets to a follower, and with %i delayed packets its status is %s',
+  'sequence-delays counts only if it delayed packets to a follower (%i delayed: %s)',
   async (delayed, status) => {
     const shaped: (readonly Link[])[] = [];
     let isShaped = false;
@@ -284,7 +284,7 @@ it('a run is inconclusive if its faults ended early because a node recovered too
   );
 });
 
-it('a run injects no further fault if the cluster has not recovered from an outage that the test named', async () => {
+it('a run injects no further fault if the cluster has not recovered from a requested outage', async () => {
   const { results } = await run(
     { refuses: ({ outages }) => outages > 0 },
     { nemesis: nemesis({ faults: ['kill-all'] }), timeLimitSeconds: 60 },
@@ -321,7 +321,7 @@ it('a run finds a store that loses its data in a restart, and suggests waiving d
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });
 
-it('a system that waits for an operator after an outage is judged by the milder faults, unless the test names the outage', async () => {
+it('a system that needs manual recovery after an outage is judged only by the milder default faults', async () => {
   const waits: Traits = { refuses: ({ outages }) => outages > 0 };
   const { results } = await run(waits);
   expect(results.reasons).toEqual([]);
@@ -373,7 +373,7 @@ describe('a stored plan', () => {
     expect([verdict, survival?.length]).toEqual(['invalid', 1]);
   });
 
-  it('keeps its faults under a waiver and a shorter time limit', async () => {
+  it('keeps its faults even if the test waives durability and shortens the time limit', async () => {
     const { reasons, faults } = await play({}, ['kill', 'kill-all'], {
       waive: ['durability'],
       timeLimitSeconds: 7,
@@ -391,7 +391,7 @@ describe('a stored plan', () => {
   });
 });
 
-it('an outage while one node is down causes a remark, or makes the run invalid if the test sets `tolerates: 1`', async () => {
+it('unavailability while one node is down makes a run invalid only if the test sets `tolerates`', async () => {
   const needsAll: Traits = { refuses: ({ down }) => down.size > 0 };
   const kills = { nemesis: nemesis({ faults: ['kill'] }) };
   const { results } = await run(needsAll, kills);
@@ -415,7 +415,7 @@ it('a run is prolonged to make up for the outages that it caused, even if it has
   expect((await run({}, { isOpenEnded: false, minOperations: 500 })).results.reasons).toEqual([]);
 });
 
-it('a run leaves out partitions if the nodes never talk to each other, unless the test names a partition', async () => {
+it('a run leaves out the default partitions if the nodes never talk to each other', async () => {
   const silent: Traits = { setUp: (cluster) => (cluster.sends = () => false) };
   const { results, experiment } = await run(silent);
   expect(results.reasons).toEqual([]);
@@ -460,7 +460,7 @@ it.each([
   ['ignores the owner', 2000, 'invalid'],
   ['ignores the owner', 60_000, 'invalid'],
   ['ignores the owner after an expiry', 2000, 'invalid'],
-])('a lock whose release %s, with a lease of %i ms, is judged %s', async (release, leaseMs, verdict) => {
+])('the lock workload judges a lock whose release %s (lease: %i ms, verdict: %s)', async (release, leaseMs, verdict) => {
   const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
   const client = clientOf((_, { f, key = '', value }) => {
     const [lock, nowMs] = [locks.get(key), performance.now()];
@@ -487,7 +487,7 @@ it('a run suggests `cas: false` if compare-and-set is the only function that nev
   expect(results.reasons).toEqual([expect.stringMatching(/^cas never succeeded .*`cas: false`$/)]);
 });
 
-it('most compare-and-sets of the register workload match, since only matching ones can lose an update', async () => {
+it('most compare-and-set operations of the register workload match the current value', async () => {
   const store = new MemoryStore('register');
   const matches: unknown[] = [];
   const client = clientOf((_, operation) => {
@@ -524,7 +524,7 @@ it('a run ends within seconds of a violation if `stopAtFirstViolation` is set', 
   );
 });
 
-it('a run finds lost writes even if no read succeeds until the busy keys have been overwritten', async () => {
+it('a run finds lost writes even if the busy keys are overwritten before any read succeeds', async () => {
   const store = new MemoryStore('register');
   const client = clientOf((_, operation) => {
     if (store.count === 100) store.forget();
@@ -539,7 +539,7 @@ it('a run finds lost writes even if no read succeeds until the busy keys have be
   expect(results.reasons[0]).toMatch(/^not linearizable: .* on key r8\./);
 });
 
-it('a run finds that an add of unknown outcome was read and then lost', async () => {
+it('a run detects the loss of an unacknowledged add that a read has already seen', async () => {
   const store = new MemoryStore('counter');
   let isFirst = true;
   const client = clientOf((_, operation) => {
@@ -553,7 +553,7 @@ it('a run finds that an add of unknown outcome was read and then lost', async ()
   expect(results.reasons[0]).toContain('but an earlier read returned');
 });
 
-it('a run dates a loss by the earliest lost write, and blames no particular fault if any fault may have caused it', async () => {
+it('a run blames no particular fault for a loss that any fault may have caused', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   // A workload with a generator of its own gets no reads between the faults.
@@ -568,7 +568,7 @@ it('a run dates a loss by the earliest lost write, and blames no particular faul
   expect(results.survival?.[0]?.data).toBe('undecided');
 });
 
-it('a run blames the outage that lost the data if reads between the faults show when the loss happened', async () => {
+it('a run uses the reads between faults to identify the outage that lost the data', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   const client = clientOf((_, operation) => store.apply(operation));

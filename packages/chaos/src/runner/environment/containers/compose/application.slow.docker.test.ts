@@ -103,7 +103,7 @@ it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 );
 
 it.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
-  'startSystem drops a finished job from the nodes, and restarts a worker that exits later (SEAWORTHY_TEST_DOCKER=1)',
+  'startSystem does not treat a finished job as a node, but restarts a worker that exits later (SEAWORTHY_TEST_DOCKER=1)',
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'seaworthy-application-'));
     const [image, flag] = [await helperImage(), `/end-${randomBytes(4).toString('hex')}`];

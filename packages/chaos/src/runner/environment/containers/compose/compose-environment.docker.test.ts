@@ -76,7 +76,7 @@ describe.skipIf(!CAN_RUN_ETCD)('a compose file (SEAWORTHY_TEST_DOCKER=1, etcd)',
     await docker(['volume', 'rm', OWN]);
   });
 
-  it("runs beside the user's own project, has faults injected from outside its containers, and leaves nothing behind", async () => {
+  it("runs with faults beside the user's own project, and leaves nothing behind", async () => {
     // This test uses the helper container, because the test of the example already covers entering the namespaces
     // directly.
     const environment = await create(FILE, { nodes: ['a', 'b'], useHelper: true, keepData: true });

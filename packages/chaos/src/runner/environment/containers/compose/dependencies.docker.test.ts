@@ -103,14 +103,14 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(await environment.readLog?.('migrate')).toBe('one\ntwo\nthree\n');
     });
 
-    it("gives up waiting for the image's port only on the worker, and warns about that", () => {
+    it('warns that the worker does not listen on the port that its image exposes', () => {
       expect([node('worker').ports, Object.keys(node('db').ports ?? {})]).toEqual([{}, ['client']]);
       expect(environment.caveats?.map(({ text: said }) => said).join()).toContain(
         'worker does not listen on port 7000',
       );
     });
 
-    it('restarts a node after its dependency, and excuses the exits of a node that needs that dependency without declaring it', async () => {
+    it('restarts a node after its dependency, and excuses exits caused by an undeclared dependency', async () => {
       const ids = environment.nodes.map(({ id }) => id);
       await run('db', ['touch', '/closed']);
       await Promise.all(ids.map((id) => environment.kill(id)));
@@ -127,7 +127,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       expect(monitor.said()).toEqual(crashes);
     });
 
-    it("moves a node to new addresses, and the node's names, ports and cuts still apply", async () => {
+    it('keeps the names, ports and cuts of a node that moves to a new address', async () => {
       const before = node('db');
       const devices = (): Promise<string> => run('db', ['ls', '/sys/class/net']);
       const [names, left] = [await devices(), new Set<string>()];

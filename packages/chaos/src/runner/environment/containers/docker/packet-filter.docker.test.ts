@@ -61,7 +61,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       await environment.cut([]);
     });
 
-    it('delay what a node receives, also after its restart', async () => {
+    it("delay a node's incoming packets, even after the node restarts", async () => {
       const traffic = environment.traffic as TrafficControl;
       await traffic.shape('slow', [{ from: 'n2', to: 'n1' }], { delayMs: 50 });
       await environment.kill('n1');
@@ -76,7 +76,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       await traffic.unshape('slow');
     });
 
-    it("leave a test able to run programs in a node's data directory", async () => {
+    it("do not prevent a test from running programs in a node's data directory", async () => {
       const output = await environment
         .actions?.('n2')
         .run(['sh', '-c', 'hostname; pwd; cat'], { input: '$x' });

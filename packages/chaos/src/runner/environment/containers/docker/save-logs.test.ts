@@ -8,7 +8,7 @@ import { excerptLogs } from '../../../report/log-excerpts.ts';
 import { writeLog } from '../../../report/logs.test.support.ts';
 import { copyStamps } from './save-logs.ts';
 
-it("copyStamps gives each new line the engine's timestamp, even if the engine has put a timestamp in the middle of a long line", async () => {
+it("copyStamps copies the engine's timestamp for each new line, even if the engine has split a long line", async () => {
   const run = mkdtempSync(join(tmpdir(), 'seaworthy-stamps-'));
   onTestFinished(() => rmSync(run, { recursive: true }));
   const long = 'x'.repeat(70_000);

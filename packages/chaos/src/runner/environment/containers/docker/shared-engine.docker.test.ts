@@ -79,7 +79,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
     });
 
     it.runIf(canUnshare)(
-      'removes nothing of a runner that has the same host name but is in another pid namespace',
+      'leaves alone the resources of a runner in another pid namespace on the same host',
       async () => {
         const live = await docker(['volume', 'create', ...labelFlags(id)]);
         await run('unshare', '--pid', '--fork', '--mount-proc', ...RUNNER, 'clean', id);
@@ -88,7 +88,7 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
     );
 
     it.runIf(canUnshare)(
-      "does not choose containers if it can reach the engine's socket but not its published ports",
+      'does not choose containers if their published ports are unreachable',
       async () => {
         const apart = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
         expect(await run(...apart, ...RUNNER, 'choose', folder)).toMatch(

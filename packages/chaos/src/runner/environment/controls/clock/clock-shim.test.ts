@@ -79,7 +79,7 @@ describe("the shim's clocks", () => {
     expect([clocks.wallNow(), clocks.monotonicNow()]).toEqual([1_000_123, 123]);
   });
 
-  it('jump both ways on the wall clock, but only forward and only on request on the monotonic clock', () => {
+  it('let the wall clock jump both ways, but the monotonic clock only forward', () => {
     const { clocks, set } = virtual();
     set({ offsetMs: -5000, clocks: 'wall' });
     expect([clocks.wallNow(), clocks.monotonicNow()]).toEqual([995_000, 0]);
@@ -316,7 +316,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('1 0 1');
   });
 
-  it('sees a new setting while it is computing, and shares its monotonic clock with a worker that starts later', async () => {
+  it('sees a new clock setting while busy, and shares its monotonic clock with a new worker', async () => {
     const code = `const begin = Date.now(); set(0); while (Date.now() >= begin);
       new worker_threads.Worker('require("worker_threads").parentPort.postMessage(process.hrtime()[0])', { eval: true })
         .on('message', (seconds) => console.log(days(1000 * (seconds - process.hrtime()[0]))));`;
@@ -327,7 +327,7 @@ describe('a program with the shim preloaded', () => {
     ['while it is idle', '', 'wall'],
     ['while it computes for another request', 'while (Date.now() >= begin);', 'wall'],
     ['with its monotonic clock', 'while (Date.now() >= begin);', 'wall-and-monotonic'],
-  ] as const)('runs each timer in its own async context if a clock is set %s', async ([, work, clocks]) => {
+  ] as const)('runs each timer in its own async context after a clock change (%s)', async ([, work, clocks]) => {
     const code = `const tenant = new async_hooks.AsyncLocalStorage(), begin = Date.now() - 60_000;
       const timer = tenant.run('ann', () => setInterval(() => {
         if (Date.now() >= begin) return;
@@ -345,7 +345,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('ann');
   });
 
-  it('keeps the globals that it passes to a vm context, and the shim adds no keys to that context', async () => {
+  it('gets a vm context with exactly the globals that it passed', async () => {
     const code = `console.log(JSON.stringify([vm.runInNewContext('Date', { Date: 7 }), Object.keys(vm.createContext({ a: 1 })),
       vm.runInNewContext('new Date() instanceof Object && Date instanceof Function', Object.freeze({}))]))`;
     expect(await printedBy(code)).toBe('[7,["a"],true]');
@@ -359,7 +359,7 @@ describe('a program with the shim preloaded', () => {
     );
   });
 
-  it('can start a worker with its own environment variables, even if NODE_OPTIONS has a process-wide option', async () => {
+  it("can start a worker even if the worker's NODE_OPTIONS has a process-wide option", async () => {
     const code = `process.env.NODE_OPTIONS += ' --use-openssl-ca';
       new worker_threads.Worker('console.log(String(Date.now()))', { eval: true, env: process.env })`;
     expect(Number(await printedBy(code))).toBeGreaterThan(Date.now());

@@ -22,7 +22,7 @@ async function runInFolder(script: string, prefix: readonly string[] = []) {
 }
 
 it.runIf(HAS_FAKETIME && CAN_MOUNT)(
-  'copyLibrary uses the second folder if the first is on a filesystem that forbids executing programs',
+  'copyLibrary falls back to another folder if the first folder is mounted with noexec',
   async () => {
     const script = `cd "$1"; mkdir forbids allows; mount -t tmpfs -o noexec tmpfs forbids; mount -t tmpfs tmpfs allows
 sh -c "$2" sh "$1/forbids" ${LIBRARY} "$1/allows/copy"`;

@@ -154,7 +154,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     },
   );
 
-  it('jumps and drifts on one node, and the fault is confirmed even though the system has no status', async () => {
+  it('jumps and drifts on a single node, even if the system reports no status', async () => {
     const { environment, ask } = await startTimeServers({}, ['clock'], 2);
     const aheadMs = async (node = 0) => (await ask(node)).time * 1000 - Date.now();
     const context = contextOf(environment, 'n1');
@@ -186,7 +186,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
   });
 
   it.runIf(has('python3'))(
-    'counts as moved only once the program has asked for the time, and Python can still sleep',
+    'counts as moved only once the program has read the time',
     async () => {
       const { environment, ask } = await startTimeServers(python, ['clock']);
       await ask(0);
@@ -226,7 +226,7 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
   });
 
   it.runIf(has('python3'))(
-    'jumps without changing the deadline of a monotonic timer in a Python program that ignores PYTHONPATH',
+    'jumps without affecting a monotonic timer in Python',
     async () => {
       const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
       await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });

@@ -24,7 +24,7 @@ function version2(controllers: string): { root: string; host: NodeHost } {
 }
 
 it.runIf(process.platform === 'linux')(
-  'with cgroup version 2, the limiter sets a quota below the nearest cgroup that delegates the cpu controller',
+  'with cgroup version 2, the limiter sets its quota under the nearest cgroup that offers the cpu controller',
   async () => {
     const { root, host } = version2('cpuset cpu memory\n');
     const { path, release } = await cgroupLimiter.limit(host, 0.05);
@@ -54,7 +54,7 @@ it.runIf(process.platform === 'linux')(
   },
 );
 
-it('quotaFor gives a small share a long period, within the limits of the kernel', () => {
+it('quotaFor lengthens the period for a small CPU share, within the limits of the kernel', () => {
   expect([0.002, 0].map(quotaFor)).toEqual([
     { quotaUs: 1000, periodUs: 500_000 },
     { quotaUs: 1000, periodUs: 1_000_000 },

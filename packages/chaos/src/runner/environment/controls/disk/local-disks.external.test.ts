@@ -9,7 +9,7 @@ import { createLocalEnvironment } from '../../local/local-environment.ts';
 import { HAS_DISKS } from './has-disks.test.support.ts';
 
 it.runIf(HAS_DISKS)(
-  'every local node gets a disk that its user owns, and the effects of a set-up or a wipe survive a power loss',
+  "the set-up or wipe of a local node's disk survives a power loss",
   async () => {
     const directory = mkdtempSync(join(tmpdir(), 'seaworthy-disks-'));
     const system = defineSystem({

@@ -109,7 +109,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     }
   });
 
-  it('stops a writer between its write and its sync, and tears that write at a sector', async () => {
+  it('stops a writer before it syncs, and tears its write at a sector boundary', async () => {
     const { disks, data, pids } = await makeDisk();
     const writer = spawn(process.execPath, ['-e', WRITER, data], { stdio: ['ignore', 'pipe', 'inherit'] });
     onTestFinished(() => void writer.kill('SIGKILL'));
@@ -188,7 +188,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     }
   });
 
-  it('leaves another filesystem untouched if that is mounted at its mount point', async () => {
+  it('does not touch another filesystem that has been mounted in its place', async () => {
     const [own, other] = [await makeDisk(), await makeDisk()];
     writeFileSync(other.file('a'), 'data');
     const mount = dirname(own.data);
@@ -205,7 +205,7 @@ describe.runIf(HAS_DISKS)('the disk of a node', () => {
     expect(readFileSync(other.file('a'), 'utf8')).toBe('data');
   });
 
-  it('leaves only a copy of the data with `keepData`, even if it was frozen', async () => {
+  it('leaves only a copy of its data behind if `keepData` is set', async () => {
     const { disks, data, directory, file } = await makeDisk({ keepData: true });
     mkdirSync(file('wal'));
     writeFileSync(file('wal/1'), 'data');

@@ -70,7 +70,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await rm(programs, { recursive: true });
   });
 
-  it('are delayed by a working method even if support was queried before any node was running', async () => {
+  it('can be delayed even if support for delays was checked before any node started', async () => {
     await network.clear();
     network = new PacketNetwork({});
     await network.traffic.unsupported({ delayMs: 1 });
@@ -79,7 +79,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect((await network.traffic.measure('f1')).method).toBe('delay line');
   });
 
-  it('are cut one way, over IPv4 and IPv6, and counted without the probes', async () => {
+  it('can be cut in one direction, over both IPv4 and IPv6', async () => {
     await network.cut([N1_N2]);
     expect(await Promise.all([N1_N2, N2_N1, N3_N2].map((link) => network.probe(link)))).toEqual([
       false,
@@ -98,7 +98,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     await arrivals('n2', 1);
   });
 
-  it('are not cut or dropped if they use a spared port, or come from a host that is not a node', async () => {
+  it('pass despite faults if they use a spared port or do not come from a node', async () => {
     await reopen({ sparedPorts: [7000] });
     await network.cut([N1_N2, N2_N1]);
     await network.traffic.shape('all', [N1_N2, N2_N1], { loss: 1 });
@@ -139,7 +139,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await arrivals('n2', 1)).toHaveLength(1);
   });
 
-  it('can be checked for a receiver, since `listens` reports which TCP and UDP ports are bound', async () => {
+  it('have a receiver on the TCP and UDP ports that `listens` reports as bound', async () => {
     const ports = [7000, 7001].flatMap((port) =>
       (['tcp', 'udp'] as const).map((protocol) => ({ port, protocol })),
     );
@@ -151,7 +151,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     ]);
   });
 
-  it('are delayed by the sum of the shapes on their link, and only on that link, until the shapes are removed', async () => {
+  it('are delayed by the sum of all delays on their own link', async () => {
     await network.traffic.shape('both', [N1_N2, N2_N1], { delayMs: 40 });
     await network.traffic.shape('one', [N1_N2], { delayMs: 60 });
     expect(await cluster.echo('n1', 'n2')).toBeGreaterThanOrEqual(140);
@@ -166,7 +166,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect((await arrivals('n2', 4)).map(({ number }) => number)).toEqual([0, 0, 1, 2]);
   });
 
-  it('are not counted for a new shape if an earlier shape held them back', async () => {
+  it('are not counted for a new shaping rule if an earlier rule delayed them', async () => {
     await network.traffic.shape('first', [N1_N2], { delayMs: 60_000 });
     await cluster.send('n1', 'n2', 3);
     await until(
@@ -200,7 +200,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect([throttled > 0, overflowed > 0]).toEqual([true, true]);
   });
 
-  it('pass undelayed if the delay line has died, and the next shape restarts the delay line', async () => {
+  it('pass without delay if the process that delays them has died', async () => {
     await fake('perl', `echo $$ >>${programs}/pids`);
     await network.traffic.shape('long', [N1_N2], { delayMs: 60_000 });
     for (const pid of (await readFile(join(programs, 'pids'), 'utf8')).trim().split('\n'))
@@ -261,7 +261,7 @@ describe.skipIf(!HAS_NAMESPACES)('the packets between namespaces', () => {
     expect(await queue()).toMatch(/bfifo .* limit 3028b/);
   });
 
-  it('stay in their netem queue, and are counted only once, when another shape starts or ends', async () => {
+  it('stay in their netem queue when another shaping rule is added or removed', async () => {
     await fake('tc', TC_WITH_NETEM);
     await network.traffic.shape('slow', [N1_N2], { delayMs: 30 });
     await cluster.send('n1', 'n2', 3);

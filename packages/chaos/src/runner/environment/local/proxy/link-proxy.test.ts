@@ -111,7 +111,7 @@ describe('a proxy without a fault', () => {
     expect(b.bytes.equals(stream)).toBe(true);
   });
 
-  it('holds the data for a node that is still starting, but resets connections once that node has gone down', async () => {
+  it('buffers data for a node that is still starting, but resets connections to a node that has gone down', async () => {
     const early = dial();
     await new Promise<void>((resolve) => {
       early.socket.end('hello', resolve);

@@ -94,7 +94,7 @@ describe('a network of proxies', () => {
     expect(socket.heard).toEqual(['echo small', `echo ${large}`]);
   });
 
-  it('loses what is sent over a link that is cut, and resets the connection when it heals', async () => {
+  it('drops the data on a cut link, and resets the connection when the cut heals', async () => {
     const socket = await open();
     socket.send('before');
     await until('the first message', () => socket.heard.length === 1);

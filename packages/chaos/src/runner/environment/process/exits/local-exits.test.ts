@@ -50,7 +50,7 @@ describe.runIf(process.platform === 'linux')('the exits of a local node', () => 
     expect(said()).toEqual(['n1 exited with code 0', 'n1 was ended by SIGKILL']);
   });
 
-  it('are quoted without the errors of an earlier start', async () => {
+  it('are reported without the log errors of an earlier start', async () => {
     const { environment, crashes } = await start('[ -e once ] || echo "panic: first"; touch once; exec "$@"');
     await tell(environment, 'n1', 'pid');
     await environment.kill('n1');

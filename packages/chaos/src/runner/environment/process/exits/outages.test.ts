@@ -22,7 +22,7 @@ function setUp(...nodes: string[]) {
   return { outages, comesUp, isExcused };
 }
 
-it('Outages excuses the exit of a process that started while another node was down, until shortly after that outage', () => {
+it("Outages excuses the exit of a process that started during another node's outage", () => {
   const { comesUp, isExcused } = setUp('db');
   expect(isExcused('api', 21, 22)).toBe(true);
   comesUp('db', 30);
@@ -33,7 +33,7 @@ it('Outages excuses the exit of a process that started while another node was do
   ]);
 });
 
-it('Outages does not excuse a process that started before the outage, the node that was down, or an exit without a restart', () => {
+it("Outages does not excuse an exit that another node's outage cannot explain", () => {
   const { outages, isExcused } = setUp('db');
   expect(outages.explain({ node: 'api', description: '' })).not.toHaveProperty('lackedPeer');
   expect([isExcused('api', 5, 21), isExcused('db', 20, 21)]).toEqual([false, false]);

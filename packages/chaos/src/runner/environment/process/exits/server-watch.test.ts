@@ -46,7 +46,7 @@ it.each<[string, number, Poll[]]>([
   ['the server opens its port anew, after a helper has ended', 0, [[[7], [1, 2, 3]], [[7], [1, 2]], [[8], [1, 2]]]],
   ['the engine restarts the whole node', 0, [[[7], [1, 2]], [[8], [3, 4]]]],
   ['the whole node ends, which its environment reports', 0, [[[7], [1, 2]], [[], []]]],
-])('when %s, the watch reports %i exits', async (_, expected, polls) => {
+])('the watch counts the exits of a server when %s (%i)', async (_, expected, polls) => {
   expect(await exitsIn(polls)).toBe(expected);
 });
 

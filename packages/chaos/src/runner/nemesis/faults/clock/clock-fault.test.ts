@@ -47,7 +47,7 @@ describe('a clock fault', () => {
   beforeEach(() => void vi.useFakeTimers());
   afterEach(() => void vi.useRealTimers());
 
-  it("is installed when the node's own reading moved", async () => {
+  it('is confirmed if the time that the node reports has moved', async () => {
     expect(await skew(JUMP, obeys)).toMatchObject({
       status: 'installed',
       evidence: "the time that n1 itself reports moved by 5000 ms relative to the host's clock",
@@ -59,7 +59,7 @@ describe('a clock fault', () => {
     });
   });
 
-  it('can be read from a node that takes a second for each answer', async () => {
+  it('can be measured on a node that takes a second to answer', async () => {
     const status = async (): Promise<NodeStatus> => {
       await new Promise((resolve) => setTimeout(resolve, 1000));
       const clock = { wallMs: Date.now() + 5000, monotonicMs: performance.now() };
@@ -86,7 +86,7 @@ describe('a clock fault', () => {
     expect(status).toHaveBeenCalledTimes(2);
   });
 
-  it('counts as installed if a busy node applied the drift late', async () => {
+  it('is confirmed even if a busy node applied the drift late', async () => {
     const late: Report = (skewMs) => ({
       wallMs: Date.now() + skewMs,
       monotonicMs: performance.now() + Math.max(0, skewMs - 900),
@@ -128,7 +128,7 @@ describe('a clock fault', () => {
     expect(await skew(JUMP, () => undefined)).toMatchObject(indeterminate(/no clock: return `clock: /));
   });
 
-  it('does not wait for a status that never settles', async () => {
+  it('does not hang if a status request is never answered', async () => {
     const hangs: Report = () => new Promise<never>(() => undefined);
     expect(await skew(JUMP, hangs)).toMatchObject(indeterminate(/could not be read: no answer/));
   });

@@ -75,7 +75,7 @@ function makeCluster() {
 }
 
 describe.runIf(process.platform === 'linux')('damage to files', () => {
-  it('flips a bit in the data, and never in preallocated zeros, in an empty file or in the target of a symbolic link', async () => {
+  it("flips a bit only in the node's actual data", async () => {
     const { inject, wal, directory, environment } = makeCluster();
     for (const name of ['x', 'y']) writeFileSync(join(directory, 'n1', name), Buffer.alloc(10));
     for (const name of ['z', 'zz']) symlinkSync(wal('n2'), join(directory, 'n1', name));
@@ -85,7 +85,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     expect(readFileSync(wal('n1'), 'latin1')).toBe(RECORDS.toString('latin1').replace('e', 'd'));
   });
 
-  it('undoes a truncation that makes the node exit, unless the node has changed the file since', async () => {
+  it('undoes a truncation that made the node exit, if the file is otherwise unchanged', async () => {
     const { inject, wal, environment } = makeCluster();
     const { evidence } = await inject(truncate(), 'n1', () => environment.down.add('n1'));
     expect(evidence).toBe('wal was cut at byte 4, and lost 4 bytes; with the damaged file, n1 exited');
@@ -114,7 +114,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
     );
   });
 
-  it('restarts a node that a full disk made exit', async () => {
+  it('restarts a node that exited because its disk was full', async () => {
     const { inject, environment, disks } = makeCluster();
     expect(await diskFull.unsupported?.(environment)).toMatch(/facility `disk`/);
     for (const method of ['fill', 'free'] as const) vi.spyOn(disks, method).mockResolvedValue();
@@ -125,7 +125,7 @@ describe.runIf(process.platform === 'linux')('damage to files', () => {
 });
 
 describe('a power loss on all nodes', () => {
-  it('pauses all nodes before it kills any, and is indeterminate if they store nothing', async () => {
+  it('pauses all nodes before it kills any of them', async () => {
     const { inject, environment, disks } = makeCluster();
     const seen: string[] = [];
     vi.spyOn(disks, 'powerCycle').mockImplementation(() => {

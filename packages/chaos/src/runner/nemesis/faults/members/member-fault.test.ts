@@ -12,7 +12,7 @@ const namesOf = (admin: ScriptedMembers): string[] => admin.members.map(({ name 
 const ANYBODY = { prefer: 'anybody', draw: 0.3 } as const;
 
 describe('a member fault', () => {
-  it('adds a voting node, and removes it again unless the plan says that it stays', async () => {
+  it('adds a voter, and removes it again unless the plan keeps it', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-add', draw: 0.5, stays: false }));
     expect(admin.calls).toEqual(['add n6 by n3 n4', 'remove n6', 'release n6']);
@@ -29,7 +29,7 @@ describe('a member fault', () => {
     expect(admin.nodes).toHaveLength(6);
   });
 
-  it('removes the leader, waits for it to exit, and then adds an empty node with the same name', async () => {
+  it('removes the leader, and later adds an empty node with the same name', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-remove', target: LEADER }));
     expect(admin.calls).toEqual(['remove n3', 'add n3 by n1 n2']);
@@ -61,7 +61,7 @@ describe('a member fault', () => {
     },
   );
 
-  it('replaces a dead node by a new one, and the old node must notice that it was removed', async () => {
+  it('replaces a dead node with a new node', async () => {
     const admin = new ScriptedMembers();
     const { lines } = await play(admin, one({ kind: 'member-replace', target: ANYBODY }));
     expect(admin.calls).toEqual(['add n6 by nobody', 'replace n2 by n6', 'release n2']);
@@ -70,7 +70,7 @@ describe('a member fault', () => {
     expect(admin.down.size).toBe(0);
   });
 
-  it('completes a change that the cluster has accepted, even if the run ends before the change is visible', async () => {
+  it('completes an accepted change even if the run ends first', async () => {
     const admin = new ScriptedMembers();
     admin.isSlow = true;
     const end = new AbortController();
@@ -145,7 +145,7 @@ describe('a member', () => {
       last: 50,
     }));
 
-  it('can be spared if a majority of the voters still has the whole log without it', () => {
+  it('can be spared if the other up-to-date voters form a majority', () => {
     expect(canSpare(voters(50, 50, 50, 50, 50), 'n1', 50)).toBe(true);
     expect(canSpare(voters(50, 50, 50, 50, null), 'n1', 50)).toBe(true);
     expect(canSpare(voters(50, 50, 50, 49, null), 'n1', 50)).toBe(false);

@@ -37,8 +37,8 @@ const indeterminate = (reason: RegExp): Partial<FaultRecord> => ({
   reason: expect.stringMatching(reason) as string,
 });
 
-describe('a partition is installed', () => {
-  it('when its links carried traffic before and dropped it during the fault, while the other links kept working', async () => {
+describe('a partition is confirmed', () => {
+  it('when its links drop traffic while the other links keep working', async () => {
     expect(await outcome(cluster({ sends: STAR }), ISOLATE_N1)).toMatchObject({
       status: 'installed',
       evidence:
@@ -47,7 +47,7 @@ describe('a partition is installed', () => {
     });
   });
 
-  it('when probes confirm it in an environment that does not count traffic', async () => {
+  it('by probes in an environment that does not count traffic', async () => {
     const environment = Object.assign(cluster(), { witness: undefined });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
       status: 'installed',
@@ -62,7 +62,7 @@ describe('a partition is installed', () => {
     });
   });
 
-  it('when it is one-way and the answers stop with the requests', async () => {
+  it('when it cuts one direction, and the other direction falls silent as a result', async () => {
     const environment = cluster({ nodes: ['n2', 'n3'].map(addressOf) });
     environment.sends = ({ from }) => from === 'n3' || environment.links.length === 0;
     const mute = one({ kind: 'partition-one-way', target: LEADER, way: 'mute' });
@@ -133,7 +133,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject(indeterminate(/was down/));
   });
 
-  it.each(['n1', 'n2'])('when %s has a direct connection, whether or not that link is cut', async (from) => {
+  it.each(['n1', 'n2'])('when %s has a direct connection that bypasses the runner', async (from) => {
     const environment = cluster({ bypasses: async () => [{ ...DIRECT, from }] });
     expect(await outcome(environment, ISOLATE_N1)).toMatchObject({
       ...indeterminate(/connected directly at port 7000/),
@@ -192,7 +192,7 @@ describe('a partition is indeterminate, whatever the probes say,', () => {
     expect(await outcome(environment, ISOLATE_LEADER)).toMatchObject(indeterminate(/still the leader/));
   });
 
-  it('when the leader of a system with elections is still followed', async () => {
+  it('when the other nodes still follow the isolated leader in a system with elections', async () => {
     const environment = cluster({ feels: false, bypasses: async () => [] });
     const { system } = environment;
     environment.system = {

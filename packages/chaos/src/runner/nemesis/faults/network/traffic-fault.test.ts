@@ -63,7 +63,7 @@ describe('a fault that shapes links', () => {
     [jitter({ ms: 80 }), { delayMs: 40, jitterMs: 40 }, { delayed: 2, delayedMs: 70 }, /2 packets .* 35 ms/],
     [loss({ probability: 0.3 }), { loss: 0.3 }, { dropped: 3 }, /3 of 9 packets/],
     [narrow({ bitsPerSecond: 9000 }), { bitsPerSecond: 9000 }, { throttled: 5 }, /5 times/],
-  ])('is installed only if it affected packets of the nodes (%#)', async (fault, shape, counts, sentence) => {
+  ])("is confirmed only if it affected the nodes' packets (%#)", async (fault, shape, counts, sentence) => {
     expect(await inject(fault, { packets: 9, ...counts })).toMatchObject({
       shape,
       evidence: { status: 'installed', evidence: expect.stringMatching(sentence) as string },

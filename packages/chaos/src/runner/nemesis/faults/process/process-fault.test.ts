@@ -29,7 +29,7 @@ async function inject(
 }
 
 describe('a kill', () => {
-  it('is installed when all processes are gone', async () => {
+  it('is confirmed when all processes are gone', async () => {
     expect(await inject('kill', [count(7), count(0)])).toMatchObject({
       status: 'installed',
       evidence: 'all 7 processes of n3 were gone after the kill, and it did not answer during the fault',
@@ -50,7 +50,7 @@ describe('a kill', () => {
     expect([status, reason]).toEqual(['indeterminate', expect.stringContaining('n3 still responds')]);
   });
 
-  it('does not wait for a status that never settles', async () => {
+  it('does not hang if a status request is never answered', async () => {
     const environment = new ScriptedEnvironment();
     const kill = async (): Promise<void> => {
       environment.system = { ...environment.system, status: () => new Promise(() => undefined) };
@@ -77,7 +77,7 @@ describe('a kill', () => {
     },
   );
 
-  it('counts only if the node answered beforehand, in an environment that cannot list processes', async () => {
+  it('of a node whose processes cannot be listed counts only if the node answered beforehand', async () => {
     expect(await inject('kill', [])).toMatchObject({
       status: 'installed',
       evidence: expect.stringContaining('cannot be listed') as string,
@@ -92,7 +92,7 @@ describe('a kill', () => {
 });
 
 describe('a pause', () => {
-  it('does not count if the node answers late, but before the pause ends', async () => {
+  it('does not count if the node answers at any time during the pause', async () => {
     const environment = new ScriptedEnvironment();
     let answer = (): void => undefined;
     const status = (): Promise<NodeStatus> =>
@@ -113,7 +113,7 @@ describe('a pause', () => {
     });
   });
 
-  it('is installed when all processes are stopped at its start and at its end', async () => {
+  it('is confirmed when all processes are stopped at its start and at its end', async () => {
     expect(await inject('pause', [count(7), count(0, 7), count(0, 7)])).toMatchObject({
       status: 'installed',
       evidence: expect.stringMatching(

@@ -24,7 +24,7 @@ it.each([
   ).toBe(expected);
 });
 
-it("planBuilds builds a base image first, and makes the dependent image use this run's build of it", () => {
+it('planBuilds builds a base image before the image that uses it', () => {
   const scratch = mkdtempSync(join(tmpdir(), 'seaworthy-builds-'));
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const services: ComposeModel['services'] = {

@@ -15,7 +15,7 @@ it.each<[object, string[]]>([
   [{ services: { allowed: { later: 1 } } }, []],
   [{ later: {}, volumes: { v: { later: 1 } } }, ['any verdict', 'any verdict']],
   [{ networks: { n: { enable_ipv6: true, external: true } } }, ['a violation', 'nothing']],
-])('findDifferences reports that the fields %j cast doubt on %j', (fields, expected) => {
+])('findDifferences says which verdicts the fields %j call into question (%j)', (fields, expected) => {
   expect(findDifferences({ services: {}, ...fields }, ['allowed']).map(({ doubts }) => doubts)).toEqual(
     expected,
   );

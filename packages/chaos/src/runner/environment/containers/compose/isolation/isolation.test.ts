@@ -57,7 +57,7 @@ describe('the services of a compose file', () => {
     expect(() => isolateServices({ services: { a } }, isolation)).toThrow(message);
   });
 
-  it('get their addresses in the order of depends_on, so that no service takes the fixed address of a service that it depends on', () => {
+  it('get their addresses in the order of depends_on, so that a dependency keeps its fixed address', () => {
     const services = {
       db: { networks: { default: { ipv4_address: '10.0.0.2' } } },
       migrate: { network_mode: 'none', depends_on: { db: { condition: 'service_healthy' } } },
@@ -122,7 +122,7 @@ describe('the mounts of a compose file', () => {
     expect(Object.values(model.volumes ?? {})).toEqual(Array(6).fill({ labels }));
   });
 
-  it('keep a settings folder that is named like a data folder, and share an empty folder between the services that write and read it', () => {
+  it('keep the settings in a folder that is named like a data folder, and let services share an empty folder', () => {
     const folder = mkdtempSync(join(tmpdir(), 'seaworthy-mounts-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const [db, certs] = [join(folder, 'db'), join(folder, 'certs')];
@@ -185,7 +185,7 @@ describe('a setting that gives a container access to the outside', () => {
   );
 
   it.skipIf(process.platform === 'win32')(
-    'is removed if it mounts a socket, whether directly, in a folder or as a secret',
+    'is removed if it mounts a socket, even indirectly',
     async () => {
       const folder = mkdtempSync(join(tmpdir(), 'seaworthy-'));
       const file = join(folder, 'live');

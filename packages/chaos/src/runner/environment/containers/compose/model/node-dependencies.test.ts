@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { nodeDependencies } from './node-dependencies.ts';
 
-it('nodeDependencies follows depends_on and links through services that are not nodes, and keeps the strictest condition', () => {
+it('nodeDependencies finds indirect dependencies through services that are not nodes', () => {
   const services = {
     api: { depends_on: ['migrate', 'db', 'queue'], links: ['cache:redis'] },
     migrate: { depends_on: { db: { condition: 'service_healthy' } } },

@@ -10,6 +10,6 @@ it.each([
   [{ image: 'shop/php-nginx' }, false],
   [{ image: 'nginx:5000/api' }, false],
   [{}, false],
-])('hasProxyImage says for the service %o: %s', (service, expected) => {
+])('hasProxyImage decides whether a service runs a proxy: %o (%s)', (service, expected) => {
   expect(hasProxyImage(service)).toBe(expected);
 });

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 
 import { readModel } from './read-model.ts';
 
-it('readModel keeps values that only look like numbers as strings', async () => {
+it('readModel does not convert number-like strings to numbers', async () => {
   const printed = `
 services:
   a:

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { defineSystem } from '../../../define-system.ts';
 import { choosePorts } from './choose-ports.ts';
 
-it("choosePorts guesses the image's port for a role with empty `ports`, and uses no port for a role that declares 'none'", async () => {
+it("choosePorts guesses a role's port from its image, unless the role declares `ports: 'none'`", async () => {
   const described = defineSystem({ name: 'shop', roles: { api: { ports: {} }, worker: { ports: 'none' } } });
   const nodes = ['api', 'worker'];
   const system = { ...described, ...described.forRoles?.(new Map(nodes.map((id) => [id, id]))) };

@@ -19,7 +19,7 @@ function guessesFor(services: Record<string, Service>): GuessedPorts {
   return new GuessedPorts({ services }, new Map(ports), ['api']);
 }
 
-it('GuessedPorts waits longest for a service that others need, and least for one that runs another command in the image of a server', () => {
+it('GuessedPorts waits longest for the port of a service that other services need', () => {
   const environment = { CACHE_URL: 'redis://cache/0', QUEUE_HOST: 'queue' };
   const api = { image: 'app', command: ['serve', 'worker'], environment };
   const guesses = guessesFor({
@@ -37,7 +37,7 @@ it('GuessedPorts waits longest for a service that others need, and least for one
   expect(seconds).toEqual([30, 30, 30, 30, 10, 3]);
 });
 
-it('GuessedPorts waits less for a service without clients once another service with the same image listens on the port', () => {
+it("GuessedPorts shortens the wait for a worker's port once another service with the same image listens", () => {
   const guesses = guessesFor({
     api: { image: 'nginx', expose: [3000], depends_on: ['app'] },
     app: { image: 'app', command: ['serve'] },
@@ -48,7 +48,7 @@ it('GuessedPorts waits less for a service without clients once another service w
   expect(guesses.patienceWith('worker')?.idleMs).toBe(3000);
 });
 
-it('GuessedPorts keeps waiting for every guessed port until clients can reach at least one node', () => {
+it('GuessedPorts gives up on no port until clients can reach a node', () => {
   const guesses = guessesFor({ api: { image: 'app' }, db: { image: 'db', expose: [3000] }, worker: {} });
   expect([guesses.patienceWith('api'), guesses.patienceWith('worker')]).toEqual([undefined, undefined]);
   guesses.confirm('api');
@@ -60,7 +60,7 @@ it.each([
   ['has health checks', true, (look: number) => ['1 S 00:00:01 node', `${look + 2} R 00:00:00 check`]],
   ['computes', false, (look: number) => [`1 Ssl 00:00:0${look} java`]],
   ['pauses in its script', false, () => ['1 S 00:00:00 sh start.sh', '2 S 00:00:00 sleep 20']],
-])('IdleWatch counts a container that %s as idle: %s', async (_, isIdle, processesAt) => {
+])('IdleWatch decides whether a container is idle: it %s (%s)', async (_, isIdle, processesAt) => {
   let look = 0;
   const watch = new IdleWatch('container', async () => processesAt(look++));
   while (look < 3) await watch.idleMs().then(() => pauseFor(1000));

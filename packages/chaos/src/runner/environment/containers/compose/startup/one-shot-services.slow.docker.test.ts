@@ -53,7 +53,7 @@ async function create(others: Record<string, string[]>, fields = {}): Promise<En
 describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
   'services that are not nodes (SEAWORTHY_TEST_DOCKER=1)',
   () => {
-    it('are awaited until they exit, listen or become idle, even if they are configured like daemons', async () => {
+    it('are awaited during the start, even if they are configured like daemons', async () => {
       const environment = await create(
         {
           former: ['sh', '-c', 'sleep 8; echo formed'],
@@ -73,7 +73,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
       await expect(environment.start()).rejects.toThrow(/former exited with code 3.*\n.*no quorum/);
     });
 
-    it('are not awaited if they keep working without a port, and their exits are reported', async () => {
+    it('are not awaited if they look like workers, but their exits are reported', async () => {
       const environment = await create({
         'invoice-creator': ['perl', '-e', 'sleep 1 until -e "/end"; exit 7'],
       });

@@ -17,7 +17,7 @@ it.each<[string, boolean, number[], ContainerState['health'], RegExp]>([
   ['worker', true, [], 'healthy', /^done$/],
   ['invoice-creator', true, [], undefined, /looks like a worker/],
 ])(
-  'awaiting the service %s (guessed: %s, exit codes: %j, health: %s) ends with %s',
+  'awaitSetUp judges the state of the service %s (guessed: %s, exit codes: %j, health: %s, expected: %s)',
   async (service, isGuessed, codes, health, expected) => {
     const state = { runs: true, restarts: 0, health } as ContainerState;
     const first = [state];
@@ -37,7 +37,7 @@ it.each<[string, boolean, number[], ContainerState['health'], RegExp]>([
   },
 );
 
-it('describeLateExits suspects a set-up service if a service exits during the workload, unless it has crashed', async () => {
+it('describeLateExits warns that a service that exited during the workload may be a set-up service', async () => {
   const daemons = Object.entries({ migrate: '3', loader: '0', app: '1' }).map(([service, id]) => ({
     service,
     id,

@@ -15,7 +15,7 @@ it.each<[Purpose, string[], string[]]>([
   ['data', ['redis.conf', 'scripts/init.sh'], ['state.json', 'metadata/table.sql']],
   ['data', ['package.json', 'views/home.pug'], ['sets.log']],
   ['input', ['users.json'], []],
-])('the copy of a folder with the purpose %s includes %j and leaves out %j', (purpose, kept, old) => {
+])('a folder is copied without its old data (purpose: %s, copied: %j, omitted: %j)', (purpose, kept, old) => {
   const folder = mkdtempSync(join(tmpdir(), 'seaworthy-contents-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const file of [...kept, ...old]) {
