@@ -34,7 +34,10 @@ function hashOfSources(directory, script) {
   return hash.digest('hex');
 }
 
-/** Includes the dependencies of a package, because its commands are bundles that contain their code. */
+/**
+ * Returns the directories of a package and of the workspace packages that it depends on. The dependencies count as
+ * sources because their code is bundled into the package's commands.
+ */
 function withDependencies(directory) {
   const { dependencies = {} } = JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'));
   const own = Object.keys(dependencies).filter((name) => name.startsWith('@seaworthy/'));

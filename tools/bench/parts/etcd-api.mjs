@@ -8,7 +8,7 @@ import { GROUPS } from '../shapes.mjs';
  * its own.
  */
 const MIN_WARM_UP_SECONDS = 2;
-/** The loads that the floor (the gRPC layer alone) can answer with a constant. */
+/** The loads that are also measured on the floor, a bare gRPC server that sends a constant answer to each call. */
 const WITH_FLOOR = [
   'put 256 B, 1 in flight',
   'put 256 B, 64 in flight',
@@ -20,8 +20,9 @@ const WITH_FLOOR = [
 export const ETCD_API_LOADS = [...WITH_FLOOR, 'renewals of a lease', 'ranges of 1,000 keys'];
 
 /**
- * Measures the shapes with these names, by sending the same gRPC calls to Seaworthy's leader, to etcd's leader, and to
- * the floor (the gRPC layer alone). With `against`, the servers of that checkout replace both etcd and the floor.
+ * Measures the loads with these names, by sending the same gRPC calls to Seaworthy's leader, to etcd's leader, and to
+ * the floor. If `options.against` names another checkout of Seaworthy, the servers of that checkout replace both etcd
+ * and the floor.
  */
 export function measureEtcdApi(options, names = ETCD_API_LOADS) {
   const { against, etcd } = options;

@@ -38,7 +38,7 @@ export interface CliIo {
 const EXIT_HELP = `
 Exit codes: 0 valid, 1 invalid, 2 unknown or interrupted, 254 invalid arguments or input, 255 crash.`;
 
-/** Example command lines. A test checks that every command has an example, and that the parser accepts it. */
+/** Example command lines. A test checks that every command has an example, and that the parser accepts each example. */
 const EXAMPLES = [
   'run chaos/test.mjs --nemesis partition,kill --time-limit 2m',
   'test -w broadcast --bin ./broadcast.py --node-count 5 --time-limit 20 --rate 10 --nemesis partition',

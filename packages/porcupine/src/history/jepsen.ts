@@ -64,7 +64,10 @@ export function toFields(fields: Fields): RawFields {
   return event;
 }
 
-/** Whether a field can affect the verdict. The details of a fault or of a failure cannot. */
+/**
+ * Whether a field can affect the verdict. The details of a nemesis event cannot, and neither can the result of an
+ * operation that ended as `fail` or `info`.
+ */
 function isNeeded(name: string, { process, type }: RawFields): boolean {
   if (['process', 'type', 'f', 'index', 'time'].includes(name)) return true;
   if (process === 'nemesis' || type === 'fail' || type === 'info')

@@ -1,4 +1,4 @@
-// The times and descriptions with which all parts of a report display a fault.
+// Computes the times and descriptions of a fault, so that all parts of a report display the fault in the same way.
 import type { Effect } from '../history/effects.ts';
 import { hasEffect } from '../history/fault-record.ts';
 import { startOfInjection } from '../history/start-of-injection.ts';

@@ -12,8 +12,8 @@ export interface StoredFailure {
   /** The trace of the shrunk plan; null if the plan could not be run again. */
   readonly traceFile: string | null;
   /**
-   * Whether the run that wrote the trace file had the same trace as the earlier run of that plan. Null if the plan
-   * could not be run again.
+   * The shrunk plan is run again to write the trace file. This says whether that run produced the same trace as the
+   * earlier run of the plan. Null if the plan could not be run again.
    */
   readonly repeats: boolean | null;
 }

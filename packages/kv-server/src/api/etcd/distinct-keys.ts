@@ -23,7 +23,10 @@ export function checkKeysDiffer({ success, failure }: TxnRequest): void {
   touchedBy(failure, ranks);
 }
 
-/** Appends the keys and range ends that the operations write to `keys`, and returns that array. */
+/**
+ * Collects the keys of all puts, and the keys and range ends of all deletions. Appends them to `keys`, and returns that
+ * array.
+ */
 function keysIn(operations: readonly RequestOp[], keys: Uint8Array[]): Uint8Array[] {
   for (const { request_put, request_delete_range, request_txn } of operations) {
     if (request_put !== undefined) keys.push(request_put.key);

@@ -1,8 +1,9 @@
 import type { Member } from './member-rows.ts';
 
 /**
- * The `--endpoints` of a command that is shown at the URL `page`. An endpoint must have a port and cannot have a path.
- * If the page is served under a proxy's path prefix, the members' own addresses are therefore used instead.
+ * Returns the value of `--endpoints` for the example commands on the page at the URL `page`. This is normally the
+ * page's own host and port. If a proxy serves the page under a path prefix, the members' own addresses are used
+ * instead, because an endpoint cannot contain a path.
  */
 export function endpointsOf(
   page: Pick<URL, 'protocol' | 'hostname' | 'port' | 'pathname'>,

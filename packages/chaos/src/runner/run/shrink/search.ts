@@ -6,8 +6,8 @@ import type { Failure } from './failure.ts';
 import { noRuns, type Hit, type Tally, type Trials } from './trials.ts';
 
 /**
- * A candidate is given up after a number of passing runs. That number is chosen so that a plan with the failure rate of
- * the current plan would have failed with this probability by then.
+ * A candidate is given up after several passing runs. If the candidate fails as often as the current plan, this is the
+ * desired probability that at least one of those runs fails.
  */
 const CONFIDENCE = 0.9;
 const MOST_PASSES = 8;
@@ -16,19 +16,26 @@ const START_AND_END_SECONDS = 8;
 const MEASURED_RUNS = { full: 10, few: 4 };
 /** The share of the time that is kept for measuring. */
 const MEASURING_SHARE = 0.45;
-/** A plan is played more often, or for longer, once it has passed this many times more than it has failed. */
+/**
+ * The measurement of a plan ends early once its passing runs outnumber its failing runs by this many. The next plan,
+ * such as a longer version, is then measured.
+ */
 const TOO_MANY_PASSES = 3;
 
 export interface Limits {
   /** The minimum number of passing runs before a candidate is given up. */
   readonly leastPasses: number;
-  /** The time, summed over all runs, after which a plan of few faults is accepted as it is. */
+  /**
+   * A time budget for all runs together. As it runs out, a plan with at most `FEW_FAULTS` faults is no longer reduced,
+   * and measurements use fewer runs.
+   */
   readonly aimMs: number;
 }
 
 /**
- * Tries to reproduce the violation. The faults nearest to it get most of the time. After every two passing runs, a
- * small candidate is repeated twice as often, up to a factor of four.
+ * Tries to reproduce the violation. The faults nearest to the violation get most of the time. If a candidate has at
+ * most `FEW_FAULTS` faults, every second passing run doubles how often these faults are repeated within one run, up to
+ * four times the original number.
  */
 export async function reproduce(trials: Trials, failure: Failure): Promise<Hit | undefined> {
   const secondsOf = (candidate: Candidate): number =>
@@ -122,7 +129,8 @@ export function runsFor(probability: number, tally: Pick<Tally, 'runs' | 'failur
 /** The faults that the run had before it was stopped. */
 function reachedIn({ candidate, failure }: Hit): Candidate {
   const { suspects } = failure;
-  // A fault keeps the target with which it caused the failure.
+  // Take the order from `suspects`, but the faults themselves from the candidate. Each fault then stays aimed as it was
+  // in the plan that failed.
   const faults = suspects.flatMap(({ id }) => candidate.faults.find((fault) => fault.id === id) ?? []);
   return faults.length === candidate.faults.length ? { ...candidate, faults } : candidateOf(faults);
 }

@@ -292,8 +292,9 @@ export class FaultInjector {
   #damage(node: SimulatedNode, kind: 'bit-rot' | 'torn-write' | 'misdirected-write', where?: DiskPart): void {
     const world = this.#world;
     if (node.state !== 'up' || this.#operators?.canSpare(node) === false) return;
-    // On a slow site, the cluster may not have formed yet. The bootstrap needs all founders, so it would rightly wait
-    // for ever for a founder whose disk is beyond repair.
+    // If the plan simulates a slow network or slow disks (`site`), the cluster may not have formed yet. A cluster forms
+    // only when all its founding nodes take part. If one of their disks were damaged beyond repair now, the cluster
+    // would never form, and that would not be a bug.
     if (world.plan.site !== undefined && world.exercised.elections === 0) return;
     const random = new SeededRandom(world.random.uint32());
     node.damaged = true;
@@ -327,8 +328,8 @@ export class FaultInjector {
         changes.push({ type, id: node.id });
     };
     const { voters, learners } = raft.status();
-    // A cluster founded by 0.1.0 gets its identity from its sole remaining member. Nodes that left earlier lack that
-    // identity.
+    // A cluster founded by release 0.1.0 has no identity. It gets one when it has shrunk to a single member and that
+    // member is upgraded. Nodes that left before then never learn the identity.
     const { identity = '' } = leader.facts;
     const isRenamed = world.plan.isOld === true && identity !== '';
     // A node that waits to be added knows only the founders. Once no founder is a member any more, it accepts no peer.

@@ -1,5 +1,5 @@
 interface Surroundings {
-  /** Milliseconds since the epoch, at every reading of the clock. */
+  /** The time that every reading of the clock returns, in milliseconds since the epoch. */
   readonly time: number;
   /** The value that every call of `Math.random` returns. */
   readonly chance: number;

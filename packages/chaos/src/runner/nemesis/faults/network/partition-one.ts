@@ -4,7 +4,7 @@ import { idsOf } from '../../interface/nodes.ts';
 import { isolate } from './grudge.ts';
 import { PARTITION, type PartitionState } from './partition.ts';
 
-/** Separates one node from all others. It chooses a follower, unless a goal of the run asks for a different node. */
+/** Separates one node from all others. The node is a follower, unless the planner aims the fault at another node. */
 export const partitionOne: Fault<TargetPlan, PartitionState> = {
   ...PARTITION,
   name: 'partition-one',
@@ -13,8 +13,8 @@ export const partitionOne: Fault<TargetPlan, PartitionState> = {
   prepare: async ({ target }, context) => {
     const { node, note } = await context.choose(target);
     const links = isolate(idsOf(context.environment), [node]);
-    // Only a guessed leader is mentioned in the description, because the isolation of a known leader is a separate kind
-    // of fault, `partition-leader`.
+    // `note` says whether the node is the leader. It is shown only if the runner guesses the leader from the nodes'
+    // messages. If the system reports its leader, isolating that leader appears under its own name, `partition-leader`.
     const who = guessesLeader(context.environment) ? `${node}${note}` : node;
     return { nodes: [node], description: `${who} separated from all others`, links };
   },

@@ -22,7 +22,10 @@ export const NETWORK_FIELDS: readonly string[] = [
 ];
 const SHOWN_DESTINATIONS = 5;
 
-/** A project with a holder for each service that has networks, under the name of that service. */
+/**
+ * Returns a compose project that contains a holder for each service that has networks. Each holder has the same name as
+ * its service.
+ */
 export function holdersOf(model: ComposeModel, image: string, labels: Record<string, string>): ComposeModel {
   const holdersBefore = (service?: Service): string[] =>
     Object.keys(dependenciesOf(service)).flatMap((name) =>
