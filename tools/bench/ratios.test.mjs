@@ -123,13 +123,16 @@ describe('compareWithTargets', () => {
   it.each([
     [0, true],
     [1, false],
-  ])('counts a target as reached only if there are no errors (errors: %d, reached: %s)', (errors, reached) => {
-    const measured = new Rounds();
-    const shape = 'etcdctl check perf --load l';
-    measured.add(shape, { name: 'seaworthy' }, { slowestMs: 100, errors });
-    measured.add(shape, { name: 'etcd', label: 'etcd 3.6.6' }, { slowestMs: 200, errors: 0 });
-    expect(compareWithTargets({ loads: [], parts: measured.rows(), events: {} })).toMatchObject([
-      { against: 'etcd 3.6.6', measured: 0.5, reached },
-    ]);
-  });
+  ])(
+    'counts a target as reached only if there are no errors (errors: %d, reached: %s)',
+    (errors, reached) => {
+      const measured = new Rounds();
+      const shape = 'etcdctl check perf --load l';
+      measured.add(shape, { name: 'seaworthy' }, { slowestMs: 100, errors });
+      measured.add(shape, { name: 'etcd', label: 'etcd 3.6.6' }, { slowestMs: 200, errors: 0 });
+      expect(compareWithTargets({ loads: [], parts: measured.rows(), events: {} })).toMatchObject([
+        { against: 'etcd 3.6.6', measured: 0.5, reached },
+      ]);
+    },
+  );
 });

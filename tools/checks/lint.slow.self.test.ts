@@ -119,10 +119,13 @@ describe('the lint rules that guard the architecture', () => {
     ['admission', '../service/kv-service.ts', ['seaworthy/layers']],
     ['api/lines', '../http/http-error.ts', ['seaworthy/layers']],
     ['service', '../admission/tick-queue.ts', []],
-  ])('a folder may import only from lower layers (folder: %s, import: %s)', async (folder, imported, rules) => {
-    const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
-    expect(await broken(`packages/kv-server/src/${folder}/lint-probe.ts`, code)).toEqual(rules);
-  });
+  ])(
+    'a folder may import only from lower layers (folder: %s, import: %s)',
+    async (folder, imported, rules) => {
+      const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+      expect(await broken(`packages/kv-server/src/${folder}/lint-probe.ts`, code)).toEqual(rules);
+    },
+  );
 
   it('floating promises are forbidden, and a switch must be exhaustive', async () => {
     const code = `export function f(x: 'a' | 'b'): number {

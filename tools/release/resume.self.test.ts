@@ -68,15 +68,12 @@ describe.skipIf(process.platform === 'win32')('the steps of a release', () => {
     ['a.slow.cluster.test.ts', ['lint']],
     ['a.sweep.test.support.ts', ['lint', 'tests', 'sweeps']],
     ['a.test.ts', ['lint', 'tests', 'sweeps']],
-  ])(
-    'run again only if they run or lint the nightly test that changed: %s',
-    async (file, expected) => {
-      const steps = "check_step lint true; step tests true; run_step 'code sweep' sweeps true";
-      await perform(steps);
-      await shell(commit(file));
-      expect(await perform(steps)).toEqual(expected);
-    },
-  );
+  ])('run again only if they run or lint the nightly test that changed: %s', async (file, expected) => {
+    const steps = "check_step lint true; step tests true; run_step 'code sweep' sweeps true";
+    await perform(steps);
+    await shell(commit(file));
+    expect(await perform(steps)).toEqual(expected);
+  });
 
   it('are not remembered as passed if files are uncommitted or were changed during a step', async () => {
     await perform(`step tests bash -c '${commit('code.ts')}'`);

@@ -25,20 +25,23 @@ it.each([
   ['porcupine', []],
   ['simulator', []],
   ['runner', ROUTING],
-])('using the %s makes no unexpected change to globals, prototypes, listeners or coverage', async (use, patched) => {
-  const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-host-'));
-  onTestFinished(() => rm(cwd, { recursive: true }));
-  const env = { ...process.env, NODE_V8_COVERAGE: cwd };
-  const program = new TestProcess(process.execPath, [PROGRAM, use, String(await freePort())], { cwd, env });
-  expect(await program.exited({ timeoutMs: 240_000 }), program.output).toBe(0);
-  const changed = JSON.parse(program.stdout.trim().split('\n').at(-1));
-  expect(changed.filter((name) => !OF_DEPENDENCIES.test(name))).toEqual(patched);
+])(
+  'using the %s makes no unexpected change to globals, prototypes, listeners or coverage',
+  async (use, patched) => {
+    const cwd = await mkdtemp(join(tmpdir(), 'seaworthy-host-'));
+    onTestFinished(() => rm(cwd, { recursive: true }));
+    const env = { ...process.env, NODE_V8_COVERAGE: cwd };
+    const program = new TestProcess(process.execPath, [PROGRAM, use, String(await freePort())], { cwd, env });
+    expect(await program.exited({ timeoutMs: 240_000 }), program.output).toBe(0);
+    const changed = JSON.parse(program.stdout.trim().split('\n').at(-1));
+    expect(changed.filter((name) => !OF_DEPENDENCIES.test(name))).toEqual(patched);
 
-  const file = (await readdir(cwd)).find(
-    (name) => name.startsWith(`coverage-${program.child.pid}-`) && name.endsWith('-0.json'),
-  );
-  const { result } = JSON.parse(await readFile(join(cwd, file), 'utf8'));
-  const { functions } = result.find(({ url }) => url.endsWith('uses.test.support.mjs'));
-  const { ranges } = functions.find(({ functionName }) => functionName === 'apply');
-  expect(ranges.map(({ count }) => count > 0)).toEqual([true, false]);
-});
+    const file = (await readdir(cwd)).find(
+      (name) => name.startsWith(`coverage-${program.child.pid}-`) && name.endsWith('-0.json'),
+    );
+    const { result } = JSON.parse(await readFile(join(cwd, file), 'utf8'));
+    const { functions } = result.find(({ url }) => url.endsWith('uses.test.support.mjs'));
+    const { ranges } = functions.find(({ functionName }) => functionName === 'apply');
+    expect(ranges.map(({ count }) => count > 0)).toEqual([true, false]);
+  },
+);

@@ -47,17 +47,14 @@ it.concurrent(
 it.concurrent.for([
   ["import('node:events').then(({ EventEmitter }) => new EventEmitter().emit('error', new Error('reset')))"],
   ['process.exit(0)'],
-])(
-  'the command exits with the code for a crash if a test calls %s',
-  async ([statement], context) => {
-    const folder = await initialized(context);
-    const file = join(folder, 'chaos', 'test.mjs');
-    await writeFile(file, (await readFile(file, 'utf8')).replace('const request =', `${statement};\n$&`));
-    const { code, output } = await node(folder, CLI, 'run', file, '--nemesis', 'none', '--nodes', '1');
-    context.expect(output).toContain('without a verdict');
-    context.expect(code).toBe(255);
-  },
-);
+])('the command exits with the code for a crash if a test calls %s', async ([statement], context) => {
+  const folder = await initialized(context);
+  const file = join(folder, 'chaos', 'test.mjs');
+  await writeFile(file, (await readFile(file, 'utf8')).replace('const request =', `${statement};\n$&`));
+  const { code, output } = await node(folder, CLI, 'run', file, '--nemesis', 'none', '--nodes', '1');
+  context.expect(output).toContain('without a verdict');
+  context.expect(code).toBe(255);
+});
 
 it.concurrent('analyze keeps the flags that changed the workload of a test file', async (context) => {
   const folder = await initialized(context);

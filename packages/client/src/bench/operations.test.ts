@@ -54,10 +54,13 @@ describe('the operations of a load', () => {
     [256, 64],
     [4096, 16],
     [1_048_576, 2],
-  ])('reset a growing value with a put (appends of %d bytes, one put in every %d operations)', (valueBytes, limit) => {
-    const plan = { mix: { append: 1 }, keys: 1, valueBytes };
-    const kinds = load(plan, 2 * limit).map(({ kind }) => kind);
-    const once = ['put', ...Array.from({ length: limit - 1 }, () => 'append')];
-    expect(kinds).toEqual([...once, ...once]);
-  });
+  ])(
+    'reset a growing value with a put (appends of %d bytes, one put in every %d operations)',
+    (valueBytes, limit) => {
+      const plan = { mix: { append: 1 }, keys: 1, valueBytes };
+      const kinds = load(plan, 2 * limit).map(({ kind }) => kind);
+      const once = ['put', ...Array.from({ length: limit - 1 }, () => 'append')];
+      expect(kinds).toEqual([...once, ...once]);
+    },
+  );
 });

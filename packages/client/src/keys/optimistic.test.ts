@@ -81,16 +81,13 @@ describe('transactions on one key', () => {
     expect(store.runs).toBeLessThan(280);
   });
 
-  it.each(['one client', 'many clients'])(
-    'from %s all finish, even if they are slow',
-    async (whose) => {
-      const store = new Counter();
-      const client = store.connect();
-      const work = (): Promise<void> => store.sleep(300);
-      await store.all(10, () => store.increment(whose === 'one client' ? client : store.connect(), work));
-      expect(store.revision).toBe(11);
-    },
-  );
+  it.each(['one client', 'many clients'])('from %s all finish, even if they are slow', async (whose) => {
+    const store = new Counter();
+    const client = store.connect();
+    const work = (): Promise<void> => store.sleep(300);
+    await store.all(10, () => store.increment(whose === 'one client' ? client : store.connect(), work));
+    expect(store.revision).toBe(11);
+  });
 
   it.each(['hangs', 'awaits a transaction on the same key'])(
     'are not blocked for long by an earlier transaction whose function %s',

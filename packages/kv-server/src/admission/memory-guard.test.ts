@@ -128,16 +128,22 @@ it.each([
   ['connection', 4_096],
   ['feed', 1_024],
   ['watch', 8_192],
-] as const)('without free memory, the guard limits the number of resources of the kind "%s" to %i', (kind, count) => {
-  const { guard } = setUp({ resident: 500, used: 450 });
-  expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
-});
+] as const)(
+  'without free memory, the guard limits the number of resources of the kind "%s" to %i',
+  (kind, count) => {
+    const { guard } = setUp({ resident: 500, used: 450 });
+    expect([guard.admitsAnother(kind, count - 1), guard.admitsAnother(kind, count)]).toEqual([true, false]);
+  },
+);
 
 it.each([
   [2_600, 320, true],
   [2_000, 384, true],
   [2_600, 384, false],
   [2_800, 280, false],
-])('the guard decides whether to admit another TLS connection (open: %i, resident: %i MiB, admitted: %s)', (count, resident, expected) => {
-  expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
-});
+])(
+  'the guard decides whether to admit another TLS connection (open: %i, resident: %i MiB, admitted: %s)',
+  (count, resident, expected) => {
+    expect(setUp({ resident }).guard.admitsAnother('tlsConnection', count)).toBe(expected);
+  },
+);

@@ -108,20 +108,17 @@ function check<Request>(
   cases: readonly Case<Request>[],
   ask: (request: Request, isKnown: boolean) => Promise<Code>,
 ): void {
-  it.each(cases)(
-    'a request needs credentials and all the required rights: %s',
-    async (_, request, needs) => {
-      await fill();
-      expect(await ask(request, false)).toBe('unauthenticated');
-      for (const missing of needs === 'root' ? [null] : needs) {
-        await grant(BOTH.filter((right) => right !== missing));
-        expect([missing, await ask(request, true)]).toEqual([missing, 'permission_denied']);
-      }
-      if (needs === 'root') return;
-      await grant(needs);
-      expect(await ask(request, true)).toBe('ok');
-    },
-  );
+  it.each(cases)('a request needs credentials and all the required rights: %s', async (_, request, needs) => {
+    await fill();
+    expect(await ask(request, false)).toBe('unauthenticated');
+    for (const missing of needs === 'root' ? [null] : needs) {
+      await grant(BOTH.filter((right) => right !== missing));
+      expect([missing, await ask(request, true)]).toEqual([missing, 'permission_denied']);
+    }
+    if (needs === 'root') return;
+    await grant(needs);
+    expect(await ask(request, true)).toBe('ok');
+  });
 }
 
 describe('access control in the HTTP API', () => {

@@ -80,39 +80,36 @@ describe('a disk that was rolled back to a copy taken while its node was running
   it.each([
     ['entries', []],
     ['a snapshot', ['--snapshot-every-entries', '10', '--keep-entries', '0']],
-  ])(
-    'makes the former leader exit rather than let %s overwrite its log',
-    async (_, flags) => {
-      const { list, writer, leader, victim, witness, copy } = await startThree(...flags);
-      await witness.stop();
-      await victim.copyTo(copy);
-      await writer.write();
-      const commit = (await leader.status())?.commit ?? Infinity;
-      await untilMarks(leader, ({ committed }) => committed.index >= commit);
-      await Promise.all([leader.kill(), victim.kill()]);
-      await victim.restoreFrom(copy);
-      await startAll([victim, witness], ...list);
-      await new Writer(victim, witness).write(40);
+  ])('makes the former leader exit rather than let %s overwrite its log', async (_, flags) => {
+    const { list, writer, leader, victim, witness, copy } = await startThree(...flags);
+    await witness.stop();
+    await victim.copyTo(copy);
+    await writer.write();
+    const commit = (await leader.status())?.commit ?? Infinity;
+    await untilMarks(leader, ({ committed }) => committed.index >= commit);
+    await Promise.all([leader.kill(), victim.kill()]);
+    await victim.restoreFrom(copy);
+    await startAll([victim, witness], ...list);
+    await new Writer(victim, witness).write(40);
 
-      for (let start = 0; start < 2; start++)
-        expect(await leader.start(...list).refusal()).toMatch(/has committed entries that n\d lacks/);
-      const lostWrites = async (): Promise<string | undefined> => {
-        const answers = await Promise.all(
-          [victim, witness].map(({ url }) => ask(url, 'GET', '/readyz?verbose')),
-        );
-        const conditions = answers.flatMap(
-          (answer) => (answer?.body['conditions'] ?? []) as { name: string; ok: boolean; detail: string }[],
-        );
-        return conditions.find(({ name, ok }) => name === 'lost-writes' && !ok)?.detail;
-      };
-      expect(await untilWhileRunning('the condition', lostWrites, victim, witness)).toContain(
-        `${leader.name} has them`,
+    for (let start = 0; start < 2; start++)
+      expect(await leader.start(...list).refusal()).toMatch(/has committed entries that n\d lacks/);
+    const lostWrites = async (): Promise<string | undefined> => {
+      const answers = await Promise.all(
+        [victim, witness].map(({ url }) => ask(url, 'GET', '/readyz?verbose')),
       );
+      const conditions = answers.flatMap(
+        (answer) => (answer?.body['conditions'] ?? []) as { name: string; ok: boolean; detail: string }[],
+      );
+      return conditions.find(({ name, ok }) => name === 'lost-writes' && !ok)?.detail;
+    };
+    expect(await untilWhileRunning('the condition', lostWrites, victim, witness)).toContain(
+      `${leader.name} has them`,
+    );
 
-      // Follow the advice in the error message.
-      await Promise.all([victim.stop(), witness.stop()]);
-      await leader.run('recover', leader.directory, '--yes');
-      await writer.confirm(leader.start());
-    },
-  );
+    // Follow the advice in the error message.
+    await Promise.all([victim.stop(), witness.stop()]);
+    await leader.run('recover', leader.directory, '--yes');
+    await writer.confirm(leader.start());
+  });
 });

@@ -107,31 +107,28 @@ it.each<[string, (all: ReturnType<typeof setUp>) => void, RegExp]>([
   ],
   ['small-member', ({ smallMembers }) => smallMembers.push('n4 has too little memory'), /n4 .*remove it/],
   ['lost-writes', ({ conflicts }) => conflicts.set('n2', 31), /from index 31 .*n2 has them/],
-])(
-  'the condition %s is reported once when it begins and once when it ends',
-  async (name, begin, remedy) => {
-    const all = setUp();
-    const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
-    expect(await wrong()).toEqual([]);
-    begin(all);
-    expect(await wrong()).toEqual([name]);
-    expect(await wrong()).toEqual([name]);
-    expect(told).toEqual([expect.stringMatching(remedy) as string]);
-    Object.assign(disk, { isFull: false, syncMs: 1 });
-    space.free = space.total;
-    memory.used = 1;
-    all.diverged.clear();
-    all.conflicts.clear();
-    all.smallMembers.length = 0;
-    stateMachine.alarms = new Alarms();
-    stateMachine.store.quotaUsedBytes = 0;
-    stateMachine.liveBytes = 0;
-    Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });
-    if (name === 'clock') clock.advance(600_000);
-    expect(await wrong()).toEqual([]);
-    expect(told).toHaveLength(2);
-  },
-);
+])('the condition %s is reported once when it begins and once when it ends', async (name, begin, remedy) => {
+  const all = setUp();
+  const { told, wrong, disk, space, memory, stateMachine, certificate, clock } = all;
+  expect(await wrong()).toEqual([]);
+  begin(all);
+  expect(await wrong()).toEqual([name]);
+  expect(await wrong()).toEqual([name]);
+  expect(told).toEqual([expect.stringMatching(remedy) as string]);
+  Object.assign(disk, { isFull: false, syncMs: 1 });
+  space.free = space.total;
+  memory.used = 1;
+  all.diverged.clear();
+  all.conflicts.clear();
+  all.smallMembers.length = 0;
+  stateMachine.alarms = new Alarms();
+  stateMachine.store.quotaUsedBytes = 0;
+  stateMachine.liveBytes = 0;
+  Object.assign(certificate, { expiry: { endsAt: Infinity }, revocationsEndAt: Infinity, trouble: null });
+  if (name === 'clock') clock.advance(600_000);
+  expect(await wrong()).toEqual([]);
+  expect(told).toHaveLength(2);
+});
 
 it('a condition does not flap when a measurement fluctuates around its threshold', async () => {
   const { stateMachine, told, wrong, conditions } = setUp();

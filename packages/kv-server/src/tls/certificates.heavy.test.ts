@@ -209,19 +209,16 @@ describe.runIf(hasOpenssl)('certificates of a chain made by openssl', () => {
     ['of the intermediate and the root', () => ({ crl: revoke(middle, gone) + revoke(root) })],
     ['of the root and the intermediate', () => ({ crl: revoke(root) + revoke(middle, gone) })],
     ['of an intermediate without its root', () => ({ crl: revoke(middle, gone), ca: pem(middle) })],
-  ])(
-    'lock out only the revoked client, given a revocation list %s',
-    async (_, changed) => {
-      const { certificates, warnings, change } = await open('clients', files);
-      const ask = await serve(certificates);
-      const [[, kept], [, ended]] = [await ask(good, middle), await ask(gone, middle)];
-      const closed = new Promise((resolve) => ended.once('close', resolve));
-      await change(changed());
-      await closed;
-      expect([(await ask(good, middle))[0], (await ask(gone, middle))[0]]).toEqual(['known', 'refused']);
-      expect([kept.destroyed, warnings]).toEqual([false, []]);
-    },
-  );
+  ])('lock out only the revoked client, given a revocation list %s', async (_, changed) => {
+    const { certificates, warnings, change } = await open('clients', files);
+    const ask = await serve(certificates);
+    const [[, kept], [, ended]] = [await ask(good, middle), await ask(gone, middle)];
+    const closed = new Promise((resolve) => ended.once('close', resolve));
+    await change(changed());
+    await closed;
+    expect([(await ask(good, middle))[0], (await ask(gone, middle))[0]]).toEqual(['known', 'refused']);
+    expect([kept.destroyed, warnings]).toEqual([false, []]);
+  });
 
   it('do not authenticate clients if their intermediate authority is revoked or its revocation list has expired', async () => {
     const second = issue('second', AUTHORITY, root);

@@ -88,28 +88,31 @@ describe('a server with TLS', () => {
     expect(await put(server.clientUrl, { cert, key })).toBe(200);
   });
 
-  it.skipIf(!hasOpenssl)('refuses to resume the TLS session of a client whose authority is revoked', async () => {
-    const root = issue('root', AUTHORITY, null);
-    const intermediate = issue('intermediate', AUTHORITY, root);
-    const { certificate, key } = issue('alice', CLIENT, intermediate);
-    const files = { ...forServer('n1'), ca: root.certificate, crl: revoke(root, intermediate) };
-    const server = await cluster.start('n1', { tls: { read: () => files } });
-    await server.ready();
-    const post = async (path: string, body: object, options: RequestOptions): Promise<unknown> => {
-      const headers = { 'content-type': 'application/json' };
-      const sent = request(server.clientUrl + path, { method: 'POST', headers, ...options });
-      const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
-      return response.resume().statusCode;
-    };
-    const trust = { ca: authority.certificate };
-    // A new cluster refuses to create users, with status 503, until it has raised its feature level.
-    await until('alice to be added', () => post('/v1/users', { name: 'alice', roles: ['root'] }, trust), {
-      accept: (status) => status !== 503,
-    });
-    expect(await post('/v1/access', { enabled: true }, trust)).toBe(200);
-    const client = { agent: new Agent(), cert: certificate + intermediate.certificate, key };
-    expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
-  });
+  it.skipIf(!hasOpenssl)(
+    'refuses to resume the TLS session of a client whose authority is revoked',
+    async () => {
+      const root = issue('root', AUTHORITY, null);
+      const intermediate = issue('intermediate', AUTHORITY, root);
+      const { certificate, key } = issue('alice', CLIENT, intermediate);
+      const files = { ...forServer('n1'), ca: root.certificate, crl: revoke(root, intermediate) };
+      const server = await cluster.start('n1', { tls: { read: () => files } });
+      await server.ready();
+      const post = async (path: string, body: object, options: RequestOptions): Promise<unknown> => {
+        const headers = { 'content-type': 'application/json' };
+        const sent = request(server.clientUrl + path, { method: 'POST', headers, ...options });
+        const [response] = (await once(sent.end(JSON.stringify(body)), 'response')) as [IncomingMessage];
+        return response.resume().statusCode;
+      };
+      const trust = { ca: authority.certificate };
+      // A new cluster refuses to create users, with status 503, until it has raised its feature level.
+      await until('alice to be added', () => post('/v1/users', { name: 'alice', roles: ['root'] }, trust), {
+        accept: (status) => status !== 503,
+      });
+      expect(await post('/v1/access', { enabled: true }, trust)).toBe(200);
+      const client = { agent: new Agent(), cert: certificate + intermediate.certificate, key };
+      expect([await put(server.clientUrl, client), await put(server.clientUrl, client)]).toEqual([401, 401]);
+    },
+  );
 
   it('verifies the certificate of every connection, even if the client asks to resume its TLS session', async () => {
     const server = await cluster.start('n1', { tls: { read: () => forServer('n1') } });

@@ -35,19 +35,16 @@ function setUp(later: (done: (error?: Error) => void) => void) {
 it.each([
   ['at once', (done: () => void) => done()],
   ['later', (done: () => void) => void setImmediate(done)],
-])(
-  'writeInSlices writes all bytes in order and in slices (the socket accepts them %s)',
-  async (_, later) => {
-    const { stream, writes, progress } = setUp(later);
-    const chunks = [randomBytes(350), 'short', '', 'ü€'.repeat(90), randomBytes(100), randomBytes(1)];
-    for (const chunk of chunks) stream.write(chunk);
-    await finished(stream.end());
-    const expected = Buffer.concat(chunks.map((chunk) => Buffer.from(chunk)));
-    expect(Buffer.concat(writes)).toEqual(expected);
-    expect(Math.max(...writes.map(({ length }) => length))).toBe(100);
-    expect(progress()).toBe(expected.length);
-  },
-);
+])('writeInSlices writes all bytes in order and in slices (the socket accepts them %s)', async (_, later) => {
+  const { stream, writes, progress } = setUp(later);
+  const chunks = [randomBytes(350), 'short', '', 'ü€'.repeat(90), randomBytes(100), randomBytes(1)];
+  for (const chunk of chunks) stream.write(chunk);
+  await finished(stream.end());
+  const expected = Buffer.concat(chunks.map((chunk) => Buffer.from(chunk)));
+  expect(Buffer.concat(writes)).toEqual(expected);
+  expect(Math.max(...writes.map(({ length }) => length))).toBe(100);
+  expect(progress()).toBe(expected.length);
+});
 
 // This test notices if a socket of Node.js stops writing through `_write` and `_writev`.
 it('writeInSlices splits both single and batched writes to a real TCP socket', async () => {

@@ -52,11 +52,14 @@ const TEXTBOOK: readonly (readonly [string, string, readonly IsolationLevel[]])[
 ];
 
 describe.each(TRANSACTION_MODELS)('exhaustive search of %s', (model) => {
-  it.each(TEXTBOOK)('finds the strongest levels that allow a textbook history: %s', (_name, text, strongest) => {
-    const transactions = transactionsOf(text);
-    const reference = new Reference({ model, transactions, detail: 'invocations', hasCommitOrder: false });
-    expect(strongestOf([...reference.levels()])).toEqual(strongest);
-  });
+  it.each(TEXTBOOK)(
+    'finds the strongest levels that allow a textbook history: %s',
+    (_name, text, strongest) => {
+      const transactions = transactionsOf(text);
+      const reference = new Reference({ model, transactions, detail: 'invocations', hasCommitOrder: false });
+      expect(strongestOf([...reference.levels()])).toEqual(strongest);
+    },
+  );
 
   it('confirms the implications between levels, which it otherwise uses to skip searches', () => {
     for (let seed = 1; seed <= 50; seed++) {

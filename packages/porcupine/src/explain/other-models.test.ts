@@ -62,18 +62,12 @@ function expectExplained<S, I, O>(subject: Subject<S, I, O>): void {
 }
 
 describe('the explanation of an invalid history', () => {
-  it('is sound and minimal for a counter', () =>
-    expectExplained(subjects.counters));
-  it('is sound and minimal for a set', () =>
-    expectExplained(subjects.sets));
-  it('is sound and minimal for a queue', () =>
-    expectExplained(subjects.queues));
-  it('is sound and minimal for a stack', () =>
-    expectExplained(subjects.stacks));
-  it('is sound and minimal for a lock', () =>
-    expectExplained(subjects.mutexes));
-  it('is sound and minimal for a list', () =>
-    expectExplained(subjects.lists));
+  it('is sound and minimal for a counter', () => expectExplained(subjects.counters));
+  it('is sound and minimal for a set', () => expectExplained(subjects.sets));
+  it('is sound and minimal for a queue', () => expectExplained(subjects.queues));
+  it('is sound and minimal for a stack', () => expectExplained(subjects.stacks));
+  it('is sound and minimal for a lock', () => expectExplained(subjects.mutexes));
+  it('is sound and minimal for a list', () => expectExplained(subjects.lists));
 
   it('names only the two conflicting acquires, however often the lock changed hands before', () => {
     const operation = (id: number, process: number, f: MutexInput['f'], call: number, end: number) => {

@@ -138,11 +138,14 @@ describe('the result', () => {
     ['strict-serializable', 'no-invocations'],
     ['causal', 'no-processes'],
     ['serializable', undefined],
-  ] as const)('says why a history with only completions cannot be checked (level: %s, reason: %s)', (level, reason) => {
-    const events = [[['append', 1, 1]], [['r', 1, [1]]]].map((value) => ({ type: 'ok', value }));
-    const result = checkIsolation(readTransactions(events, { model: 'list-append' }), level);
-    expect([result.verdict, result.reason]).toEqual([reason === undefined ? 'valid' : 'unknown', reason]);
-  });
+  ] as const)(
+    'says why a history with only completions cannot be checked (level: %s, reason: %s)',
+    (level, reason) => {
+      const events = [[['append', 1, 1]], [['r', 1, [1]]]].map((value) => ({ type: 'ok', value }));
+      const result = checkIsolation(readTransactions(events, { model: 'list-append' }), level);
+      expect([result.verdict, result.reason]).toEqual([reason === undefined ? 'valid' : 'unknown', reason]);
+    },
+  );
 
   it('accepts the aliases of a level, and refuses an unknown name', () => {
     const history = sequential('list-append', 'x+1');

@@ -105,7 +105,8 @@ describe('a step that mutates its state', () => {
     it(`is detected if the state is ${name}`, () => expectWarning(make(fresh)));
     it(`is detected if the state is ${name} and the model has no equal`, () =>
       expectWarning(withoutEqual(make(fresh))));
-    it(`is detected if the state is ${name} and init always returns the same instance`, () => expectWarning(make(shared)));
+    it(`is detected if the state is ${name} and init always returns the same instance`, () =>
+      expectWarning(make(shared)));
   }
 
   it('is detected if the mutation is in a private field', () => {

@@ -12,6 +12,9 @@ it.each([
   ['a shorter log', '5 5/89', true],
   ['a longer log of an earlier term', '4 4/101', true],
   ['the current term, but a longer log whose end was since replaced', '5 4/101', true],
-])('`lacks` decides whether a node has lost acknowledged entries: %s, "%s" (%s)', (_what, reported, expected) => {
-  expect(lacks(parseLogState(reported), ACKNOWLEDGED)).toBe(expected);
-});
+])(
+  '`lacks` decides whether a node has lost acknowledged entries: %s, "%s" (%s)',
+  (_what, reported, expected) => {
+    expect(lacks(parseLogState(reported), ACKNOWLEDGED)).toBe(expected);
+  },
+);

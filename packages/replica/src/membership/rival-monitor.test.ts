@@ -51,13 +51,16 @@ it.each([
   ['warns', 'a single node that comes later by name', ['c'], 'c'],
   ['stops', 'a larger cluster', ['c', 'd'], 'c'],
   ['goes on', 'a node without a leader', ['a', 'b', 'c'], null],
-] as const)('a running restored node decides how to react to a rival (reaction: %s, rival: %s)', async (expected, _, members, leader) => {
-  const { monitor, appear, reaction } = setUp();
-  await monitor.start();
-  expect(await reaction()).toBe('goes on');
-  appear(members[0], members, leader);
-  expect(await reaction()).toBe(expected);
-});
+] as const)(
+  'a running restored node decides how to react to a rival (reaction: %s, rival: %s)',
+  async (expected, _, members, leader) => {
+    const { monitor, appear, reaction } = setUp();
+    await monitor.start();
+    expect(await reaction()).toBe('goes on');
+    appear(members[0], members, leader);
+    expect(await reaction()).toBe(expected);
+  },
+);
 
 it.each([
   ['stops', 'a'],

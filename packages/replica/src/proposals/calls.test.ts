@@ -189,16 +189,13 @@ describe('the time of a command', () => {
     return Math.abs(time - (EPOCH + shift + cluster.clock.wallNow()));
   }
 
-  it.each([1, 3])(
-    'stays correct when all clocks jump by a day (members: %i)',
-    async (size) => {
-      const cluster = await TestCluster.start({ size });
-      expect(await errorOf(cluster, 0)).toBeLessThan(500);
-      cluster.skews.fill(DAY);
-      await cluster.wait(46_000);
-      expect(await errorOf(cluster, 0, DAY)).toBeLessThan(500);
-    },
-  );
+  it.each([1, 3])('stays correct when all clocks jump by a day (members: %i)', async (size) => {
+    const cluster = await TestCluster.start({ size });
+    expect(await errorOf(cluster, 0)).toBeLessThan(500);
+    cluster.skews.fill(DAY);
+    await cluster.wait(46_000);
+    expect(await errorOf(cluster, 0, DAY)).toBeLessThan(500);
+  });
 
   it.each([50_000, 5_000, -50_000])(
     'advances for all members while one clock is off by %i ms',

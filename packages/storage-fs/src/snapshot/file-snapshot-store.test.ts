@@ -173,23 +173,20 @@ describe('FileSnapshotStore', () => {
       (bytes: Uint8Array) => bytes.map((byte, at) => (at === bytes.byteLength - 25 ? 0 : byte)),
     ],
     ['garbage', (bytes: Uint8Array) => bytes.fill(0xab)],
-  ])(
-    'refuses a damaged snapshot instead of falling back to an older snapshot: %s',
-    async (_, damage) => {
-      const fileSystem = await withSnapshot();
-      const older = await load(fileSystem);
-      await older.snapshotStore.write(meta(3), chunksOf(Buffer.from('older')));
-      await older.close();
-      fileSystem.put(fileOf(7), damage(fileSystem.contents(fileOf(7))));
-      const { snapshotStore } = await load(fileSystem);
-      for (const call of [snapshotStore.latest(), joined(snapshotStore.read(meta(7)))]) {
-        const failure = await failureOf(call);
-        expect(failure).toMatchObject({ code: 'corrupt_snapshot', path: fileOf(7), retryable: false });
-        expect(failure.message).toContain(fileOf(7));
-      }
-      expect(fileSystem.files()).toContain(fileOf(7));
-    },
-  );
+  ])('refuses a damaged snapshot instead of falling back to an older snapshot: %s', async (_, damage) => {
+    const fileSystem = await withSnapshot();
+    const older = await load(fileSystem);
+    await older.snapshotStore.write(meta(3), chunksOf(Buffer.from('older')));
+    await older.close();
+    fileSystem.put(fileOf(7), damage(fileSystem.contents(fileOf(7))));
+    const { snapshotStore } = await load(fileSystem);
+    for (const call of [snapshotStore.latest(), joined(snapshotStore.read(meta(7)))]) {
+      const failure = await failureOf(call);
+      expect(failure).toMatchObject({ code: 'corrupt_snapshot', path: fileOf(7), retryable: false });
+      expect(failure.message).toContain(fileOf(7));
+    }
+    expect(fileSystem.files()).toContain(fileOf(7));
+  });
 
   it('refuses a snapshot that was renamed, belongs to another cluster, or has a newer format', async () => {
     const renamed = await withSnapshot();

@@ -80,16 +80,13 @@ describe('on a slow disk', () => {
     { syncMs: 1.5, waitMs: 0 },
     { syncMs: 6, waitMs: 3 },
     { syncMs: 200, waitMs: 5 },
-  ])(
-    'with syncs of $syncMs ms, an entry waits $waitMs ms for more entries',
-    async ({ syncMs, waitMs }) => {
-      const log = await TimedLog.open(syncMs);
-      expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
-      const calledAt = log.clock.monotonicNow();
-      await log.finish(log.append());
-      expect(log.syncs.at(-1)).toBe(calledAt);
-    },
-  );
+  ])('with syncs of $syncMs ms, an entry waits $waitMs ms for more entries', async ({ syncMs, waitMs }) => {
+    const log = await TimedLog.open(syncMs);
+    expect(await log.waitOf(() => log.append())).toBeCloseTo(waitMs, 1);
+    const calledAt = log.clock.monotonicNow();
+    await log.finish(log.append());
+    expect(log.syncs.at(-1)).toBe(calledAt);
+  });
 
   it.each<[string, (log: TimedLog) => Promise<unknown>]>([
     ['a vote', ({ store }) => store.append({ hardState: hardState(2, 'n2'), entries: [] })],

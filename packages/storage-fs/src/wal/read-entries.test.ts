@@ -206,12 +206,15 @@ describe('reading entries', () => {
     ['no range', [5, 4, 1]],
     ['no number', [Number.NaN, 4, 1]],
     ['less than nothing', [1, 4, -1]],
-  ] as const)('refuses invalid arguments without stopping the store (%s)', async (_, [from, through, maxBytes]) => {
-    const { storage } = await manySegments();
-    const wrong = storage.logStore.read(from as never, through as never, maxBytes);
-    expect((await failureOf(wrong)).code).toBe('invalid_argument');
-    expect(indicesOf(await read(storage.logStore, 1, 2))).toEqual([1, 2]);
-  });
+  ] as const)(
+    'refuses invalid arguments without stopping the store (%s)',
+    async (_, [from, through, maxBytes]) => {
+      const { storage } = await manySegments();
+      const wrong = storage.logStore.read(from as never, through as never, maxBytes);
+      expect((await failureOf(wrong)).code).toBe('invalid_argument');
+      expect(indicesOf(await read(storage.logStore, 1, 2))).toEqual([1, 2]);
+    },
+  );
 
   it('requires the log to be loaded first', async () => {
     const { logStore } = await openStorage({

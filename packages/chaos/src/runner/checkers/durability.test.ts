@@ -99,12 +99,9 @@ describe('a queue', () => {
       'invalid',
     ],
     ['perhaps only at its second request', [['dequeue', 'q', null, REFUSED]], 'valid'],
-  ])(
-    'judges a missing element by how a dequeue was refused: %s',
-    (_, dequeues, verdict) => {
-      expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
-    },
-  );
+  ])('judges a missing element by how a dequeue was refused: %s', (_, dequeues, verdict) => {
+    expect(judge(new QueueCheck(0), [...missing(...dequeues), ...backlog]).verdict).toBe(verdict);
+  });
 
   it('may deliver an element again only under at-least-once delivery, and only a limited number of times', () => {
     const repeating = (count: number): Line[] => [

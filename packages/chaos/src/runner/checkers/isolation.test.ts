@@ -66,25 +66,22 @@ describe('isolation', () => {
   it.each([
     ['serializable', 'invalid', /list-append at serializable: write skew \(G2-item\): /],
     ['snapshot-isolation', 'valid', /Allowed: +`?write skew \(G2-item\): /],
-  ] as const)(
-    'reports a cycle in every output format at the level %s',
-    async (level, verdict, line) => {
-      const results = await resultsOf(isolation('list-append', level), history(...SKEW));
-      const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
-      const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
-      expect([results.verdict, cycle.length, operations.toSorted()]).toEqual([verdict, 2, [0, 1]]);
-      const experiment = { name: 'test', system: 'db', seed: 1, hasRaftLogs: false } as ExperimentRecord;
-      const run = { folder: { path: 'run' }, experiment, results };
-      const junit = renderJunit([run]).replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
-      expect(summarize(experiment, results, 'index.html')).toMatch(line);
-      for (const text of [summarize(experiment, results, 'index.html'), renderMarkdown([run]), junit]) {
-        expect(text).toContain('write skew (G2-item)');
-        expect(text).toMatch(/Holds: +`?strong-snapshot-isolation \(/);
-        expect(text).toMatch(/Violated: +`?repeatable-read/);
-        for (const { sentence } of cycle) expect(text).toContain(sentence);
-      }
-    },
-  );
+  ] as const)('reports a cycle in every output format at the level %s', async (level, verdict, line) => {
+    const results = await resultsOf(isolation('list-append', level), history(...SKEW));
+    const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
+    const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
+    expect([results.verdict, cycle.length, operations.toSorted()]).toEqual([verdict, 2, [0, 1]]);
+    const experiment = { name: 'test', system: 'db', seed: 1, hasRaftLogs: false } as ExperimentRecord;
+    const run = { folder: { path: 'run' }, experiment, results };
+    const junit = renderJunit([run]).replace(/&#(\d+);/g, (_, code) => String.fromCharCode(Number(code)));
+    expect(summarize(experiment, results, 'index.html')).toMatch(line);
+    for (const text of [summarize(experiment, results, 'index.html'), renderMarkdown([run]), junit]) {
+      expect(text).toContain('write skew (G2-item)');
+      expect(text).toMatch(/Holds: +`?strong-snapshot-isolation \(/);
+      expect(text).toMatch(/Violated: +`?repeatable-read/);
+      for (const { sentence } of cycle) expect(text).toContain(sentence);
+    }
+  });
 
   it('ignores the events of other workloads, but keeps the indexes of the whole history', async () => {
     const others = [{ process: 2, f: 'read', value: 7 }, txn(3, 'w x 1', { f: 'registers' })];

@@ -74,16 +74,13 @@ describe('linearizable', () => {
   it.each([
     [10, 'valid'],
     [200, 'unknown'],
-  ])(
-    'limits the memory for a history that cannot be streamed (%i elements: %s)',
-    (count, verdict) => {
-      const check = linearizable(queue, { windowEvents: 20 }).start();
-      const perform = performer(check);
-      perform('drain', 'q', null, []);
-      for (let n = 0; n < count; n++) perform('enqueue', 'q', n);
-      expect(check.finish()).toMatchObject({ verdict });
-    },
-  );
+  ])('limits the memory for a history that cannot be streamed (%i elements: %s)', (count, verdict) => {
+    const check = linearizable(queue, { windowEvents: 20 }).start();
+    const perform = performer(check);
+    perform('drain', 'q', null, []);
+    for (let n = 0; n < count; n++) perform('enqueue', 'q', n);
+    expect(check.finish()).toMatchObject({ verdict });
+  });
 
   it('refuses an argument that is not a model', () => {
     expect(() => linearizable({} as never)).toThrow(/expected a model/);

@@ -96,17 +96,14 @@ describe('a plan', () => {
     expect(kindsOf(planFaults({ seed: 3, nodes: NODES, durationMs: 14_000, kinds })).sort()).toEqual(kinds);
   });
 
-  it.each([1, 2, 3, 4, 5])(
-    'of 90 s contains every kind of fault (seed %i)',
-    (seed) => {
-      const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
-      expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
-      for (const [at, { action, startMs }] of plan.entries()) {
-        if (!action.kind.startsWith('member-')) continue;
-        expect((plan[at + 1]?.startMs ?? 90_000) - startMs).toBeGreaterThan(6500);
-      }
-    },
-  );
+  it.each([1, 2, 3, 4, 5])('of 90 s contains every kind of fault (seed %i)', (seed) => {
+    const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000 });
+    expect(new Set(kindsOf(plan))).toEqual(new Set(FAULT_KINDS));
+    for (const [at, { action, startMs }] of plan.entries()) {
+      if (!action.kind.startsWith('member-')) continue;
+      expect((plan[at + 1]?.startMs ?? 90_000) - startMs).toBeGreaterThan(6500);
+    }
+  });
 
   it('accepts a group of faults, and suggests the nearest name for an unknown kind', () => {
     const plan = (...kinds: string[]): PlannedFault[] =>

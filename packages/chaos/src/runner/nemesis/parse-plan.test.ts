@@ -70,15 +70,18 @@ describe('parseFaultPlan', () => {
     expect(() => parseFaultPlan('plan', planWithout('kills'), [])).toThrow(/action\.without\.0: .*restarts/);
   });
 
-  it.each([-0.1, 1, null, 'n/a'])("refuses %s as a target's `draw`, even for an unknown kind of fault", (draw) => {
-    for (const kind of ['kill', 'mine'])
-      expect(() => parseFaultPlan('plan', planWith({ kind, target: { ...TARGET, draw } }))).toThrow(
-        expect.objectContaining({
-          code: 'bad_arguments',
-          message: expect.stringContaining('target.draw: ') as unknown,
-        }),
-      );
-  });
+  it.each([-0.1, 1, null, 'n/a'])(
+    "refuses %s as a target's `draw`, even for an unknown kind of fault",
+    (draw) => {
+      for (const kind of ['kill', 'mine'])
+        expect(() => parseFaultPlan('plan', planWith({ kind, target: { ...TARGET, draw } }))).toThrow(
+          expect.objectContaining({
+            code: 'bad_arguments',
+            message: expect.stringContaining('target.draw: ') as unknown,
+          }),
+        );
+    },
+  );
 
   it('refuses an action with a missing field, unless the test defines its own fault of that name', () => {
     const plan = planWith({ kind: 'kill' });

@@ -129,16 +129,13 @@ it.each<[string, Flaw]>([
     'loses writes, and later fails with EXDEV',
     (_, { f, value }) => (f === 'add' ? (Number(value) < 50 ? LOST : CROSS_DEVICE) : undefined),
   ],
-])(
-  'the runner does not blame its test disk if the system %s',
-  async (_, flaw) => {
-    const { experiment, results, servers } = await run((server, ...rest) =>
-      server.has('disk') ? flaw(server, ...rest) : undefined,
-    );
-    expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
-    expect(summarize(experiment, results, '')).not.toMatch(/^Aids:|is a bug/m);
-  },
-);
+])('the runner does not blame its test disk if the system %s', async (_, flaw) => {
+  const { experiment, results, servers } = await run((server, ...rest) =>
+    server.has('disk') ? flaw(server, ...rest) : undefined,
+  );
+  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+  expect(summarize(experiment, results, '')).not.toMatch(/^Aids:|is a bug/m);
+});
 
 it.each<[string, Flaw]>([
   ['stops serving after a restart', ({ restarts }) => (restarts > 0 ? REFUSED : undefined)],
@@ -146,16 +143,13 @@ it.each<[string, Flaw]>([
     'answers wrongly before any fault',
     ({ store }, { f }) => (store.count < 5 && f === 'read' ? { type: 'ok', value: [-1] } : undefined),
   ],
-])(
-  "the summary says how to run without the runner's disk and clock if the system %s",
-  async (_, flaw) => {
-    const { experiment, results, servers } = await run(flaw);
-    expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
-    expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
-      /seaworthy-chaos run a.mjs --nemesis single\n +such a run leaves power losses .* untested/,
-    );
-  },
-);
+])("the summary says how to run without the runner's disk and clock if the system %s", async (_, flaw) => {
+  const { experiment, results, servers } = await run(flaw);
+  expect([results.verdict, servers.length]).toEqual(['invalid', 1]);
+  expect(summarize({ ...experiment, command: 'seaworthy-chaos run a.mjs' }, results, '')).toMatch(
+    /seaworthy-chaos run a.mjs --nemesis single\n +such a run leaves power losses .* untested/,
+  );
+});
 
 it.each([
   [

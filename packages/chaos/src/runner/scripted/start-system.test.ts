@@ -68,31 +68,25 @@ it.each<[keyof RunningSystem & string, unknown[], string]>([
   expect(warnings.mock.calls).toEqual([[expect.stringContaining(text), 'ChaosWarning']]);
 });
 
-it.each(['partition', 'pause'])(
-  'healing a %s restarts a node that is still exiting',
-  async (fault) => {
-    const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    onTestFinished(() => warnings.mockRestore());
-    let state: 'up' | 'exiting' | 'down' = 'up';
-    const system = await startFake({
-      system: { hasStatus: false, leadership: 'none' } as Environment['system'],
-      listens: async (node) => node !== 'n2' || state === 'up',
-      processes: async (node) => {
-        if (node === 'n2' && state === 'exiting') setImmediate(() => (state = 'down'));
-        return { running: Number(node !== 'n2' || state !== 'down'), stopped: 0 };
-      },
-      restart: async () => void (state === 'down' && (state = 'up')),
-    });
-    await system.inject(fault, 'n2');
-    state = 'exiting';
-    await system.heal();
-    expect(state).toBe('up');
-    expect(warnings).toHaveBeenCalledWith(
-      'n2 has exited unexpectedly, and is being restarted',
-      'ChaosWarning',
-    );
-  },
-);
+it.each(['partition', 'pause'])('healing a %s restarts a node that is still exiting', async (fault) => {
+  const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warnings.mockRestore());
+  let state: 'up' | 'exiting' | 'down' = 'up';
+  const system = await startFake({
+    system: { hasStatus: false, leadership: 'none' } as Environment['system'],
+    listens: async (node) => node !== 'n2' || state === 'up',
+    processes: async (node) => {
+      if (node === 'n2' && state === 'exiting') setImmediate(() => (state = 'down'));
+      return { running: Number(node !== 'n2' || state !== 'down'), stopped: 0 };
+    },
+    restart: async () => void (state === 'down' && (state = 'up')),
+  });
+  await system.inject(fault, 'n2');
+  state = 'exiting';
+  await system.heal();
+  expect(state).toBe('up');
+  expect(warnings).toHaveBeenCalledWith('n2 has exited unexpectedly, and is being restarted', 'ChaosWarning');
+});
 
 it.each([false, true])(
   'heal() restores the network before it restarts a node (shared system: %s)',

@@ -33,25 +33,22 @@ async function start(body: string, flags: readonly string[] = [], env: NodeJS.Pr
   return { child, closed, output: () => output };
 }
 
-it.each([[['--test']], [[]]])(
-  'a failed test stops its node and exits (flags: %j)',
-  async (flags) => {
-    const { closed, output } = await start(
-      `import { test } from 'node:test';
+it.each([[['--test']], [[]]])('a failed test stops its node and exits (flags: %j)', async (flags) => {
+  const { closed, output } = await start(
+    `import { test } from 'node:test';
     test('a', async () => {
       ${START}
       await system.share();
       await system.inject('pause', 'n1');
       throw new Error('it failed');
     });`,
-      flags,
-    );
-    expect(await closed).toBe(1);
-    expect(output()).toContain('it failed');
-    expect(output()).not.toContain('stays alive');
-    expect(() => process.kill(Number(/the node is (\d+)/.exec(output())?.[1]), 0)).toThrow('ESRCH');
-  },
-);
+    flags,
+  );
+  expect(await closed).toBe(1);
+  expect(output()).toContain('it failed');
+  expect(output()).not.toContain('stays alive');
+  expect(() => process.kill(Number(/the node is (\d+)/.exec(output())?.[1]), 0)).toThrow('ESRCH');
+});
 
 it('a script that listens for a signal stays alive, and says so once', async () => {
   const { child, closed, output } = await start(START, [], { NODE_TEST_CONTEXT: 'child-v8' });

@@ -4,24 +4,21 @@ import { hasNamespaces } from '../environment/testing/has-namespaces.test.suppor
 import { runShop, shop } from '../environment/testing/shop.test.support.ts';
 
 describe('a system with roles', () => {
-  it.runIf(hasNamespaces())(
-    'directs its clients and its faults to different roles',
-    async () => {
-      const { results, history } = await runShop({
-        faultRoles: ['db'],
-        nemesis: ['partition-one', 'kill:app'],
-        interval: 2,
-        timeLimit: 11,
-      });
-      expect(results.verdict).toBe('valid');
-      expect(results.faults.windows.map(({ kind, nodes }) => `${kind} ${nodes.join()}`).sort()).toEqual([
-        'kill:app app1,app2',
-        'partition-one db1',
-      ]);
-      const used = history.flatMap((event) => (event.process === 'nemesis' ? [] : event.node));
-      expect(new Set(used)).toEqual(new Set(['app1', 'app2']));
-    },
-  );
+  it.runIf(hasNamespaces())('directs its clients and its faults to different roles', async () => {
+    const { results, history } = await runShop({
+      faultRoles: ['db'],
+      nemesis: ['partition-one', 'kill:app'],
+      interval: 2,
+      timeLimit: 11,
+    });
+    expect(results.verdict).toBe('valid');
+    expect(results.faults.windows.map(({ kind, nodes }) => `${kind} ${nodes.join()}`).sort()).toEqual([
+      'kill:app app1,app2',
+      'partition-one db1',
+    ]);
+    const used = history.flatMap((event) => (event.process === 'nemesis' ? [] : event.node));
+    expect(new Set(used)).toEqual(new Set(['app1', 'app2']));
+  });
 
   it('gives no verdict if system.form() fails', async () => {
     const system = shop('use');

@@ -88,27 +88,24 @@ it('backup --keep never deletes the last backup of a cluster that was replaced b
 it.each([
   ['ahead', [2001, 2099, 2003, 2004, 2005]],
   ['behind', [2001, 2002, 1970, 2004, 2005]],
-])(
-  'backup --keep keeps the latest backups even if the clock was %s during one of them',
-  async (_, years) => {
-    const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
-    const endpoints = await serve((__, response) => response.end(JSON.stringify(answer)));
-    const folder = dirname(await newFile());
-    const now = vi.spyOn(Date.prototype, 'toISOString');
-    onTestFinished(() => now.mockRestore());
-    for (const [at, year] of years.entries()) {
-      answer.revision++;
-      now.mockReturnValue(`${year}-01-01T00:00:00.000Z`);
-      expect(await runProgram({ args: ['backup', folder, '--keep', '2'], endpoints })).toMatchObject({
-        code: 0,
-        stderr: '',
-      });
-      const kept = (await readdir(folder)).filter((name) => name !== '.order').map((name) => parseInt(name));
-      expect(kept.sort()).toEqual(years.slice(Math.max(0, at - 1), at + 1).sort());
-    }
-    expect(await readdir(folder)).toHaveLength(2);
-  },
-);
+])('backup --keep keeps the latest backups even if the clock was %s during one of them', async (_, years) => {
+  const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };
+  const endpoints = await serve((__, response) => response.end(JSON.stringify(answer)));
+  const folder = dirname(await newFile());
+  const now = vi.spyOn(Date.prototype, 'toISOString');
+  onTestFinished(() => now.mockRestore());
+  for (const [at, year] of years.entries()) {
+    answer.revision++;
+    now.mockReturnValue(`${year}-01-01T00:00:00.000Z`);
+    expect(await runProgram({ args: ['backup', folder, '--keep', '2'], endpoints })).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    const kept = (await readdir(folder)).filter((name) => name !== '.order').map((name) => parseInt(name));
+    expect(kept.sort()).toEqual(years.slice(Math.max(0, at - 1), at + 1).sort());
+  }
+  expect(await readdir(folder)).toHaveLength(2);
+});
 
 it('backup --keep overwrites no backup when a corrected clock shows the same time again', async () => {
   const answer = { cluster: 'c', id: 'i', revision: 0, keys: 0, release: '', isLast: true };

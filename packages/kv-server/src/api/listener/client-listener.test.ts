@@ -126,19 +126,16 @@ describe('a request whose body is not worth reading', () => {
       /^HTTP\/1\.1 503 .*retry-after: 1\r\n.*"code":"busy"/is,
       (apis) => (apis.service.memory.take(60 * MIB), put(apis)),
     ],
-  ])(
-    'is answered before the body arrives: a request %s',
-    async (_, expected, send) => {
-      const apis = await openApis({ limits: { ...DEFAULT_LIMITS, keyBytes: 4096 } });
-      const peer = send(apis);
-      expect(await peer.answer()).toMatch(expected);
-      expect(peer.text).toMatch(/connection: close\r\n/i);
-      for (let sent = 0; sent < MIB; sent += 65_536) peer.socket.write(Buffer.alloc(65_536));
-      await peer.ended();
-      expect(peer.text).toMatch(expected);
-      expect(apis.internal).toEqual([]);
-    },
-  );
+  ])('is answered before the body arrives: a request %s', async (_, expected, send) => {
+    const apis = await openApis({ limits: { ...DEFAULT_LIMITS, keyBytes: 4096 } });
+    const peer = send(apis);
+    expect(await peer.answer()).toMatch(expected);
+    expect(peer.text).toMatch(/connection: close\r\n/i);
+    for (let sent = 0; sent < MIB; sent += 65_536) peer.socket.write(Buffer.alloc(65_536));
+    await peer.ended();
+    expect(peer.text).toMatch(expected);
+    expect(apis.internal).toEqual([]);
+  });
 
   it('gets no 100 Continue', async () => {
     const apis = await openApis();

@@ -124,15 +124,18 @@ describe('the choice of the best copy', () => {
   it.each([
     ['another identity', { identity: 'f'.repeat(32) }],
     ['none, as the first release began it', { identity: '' }],
-  ])('is refused if the clusters were created separately (identity of the second cluster: %s)', async (_, more) => {
-    const disk = new SimulatedFileSystem();
-    await node(disk, 'n1', [1]);
-    await node(disk, 'n2', [1], more);
-    await expect(inspectSurvivors(['/n1', '/n2'], disk)).rejects.toThrow('different clusters');
-    await expect(recoverBest(['/n1', '/n2'], disk, new SeededRandom(1), CLOCK)).rejects.toThrow(
-      'different clusters',
-    );
-  });
+  ])(
+    'is refused if the clusters were created separately (identity of the second cluster: %s)',
+    async (_, more) => {
+      const disk = new SimulatedFileSystem();
+      await node(disk, 'n1', [1]);
+      await node(disk, 'n2', [1], more);
+      await expect(inspectSurvivors(['/n1', '/n2'], disk)).rejects.toThrow('different clusters');
+      await expect(recoverBest(['/n1', '/n2'], disk, new SeededRandom(1), CLOCK)).rejects.toThrow(
+        'different clusters',
+      );
+    },
+  );
 
   it('reports which writes may be lost, depending on whether a majority of the voters survives', async () => {
     const disk = new SimulatedFileSystem();

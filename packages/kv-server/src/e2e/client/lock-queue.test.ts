@@ -59,38 +59,35 @@ it.each([1, 3])(
   },
 );
 
-it.each([1, 3])(
-  'waiters are served in order of arrival, not in key order (permits: %d)',
-  async (permits) => {
-    const leases = await Promise.all(Array.from({ length: 12 }, () => kv.lease(LONG)));
-    const queue: { key: Promise<string> | string; isHolder?: boolean }[] = [];
-    await kv.putMany({ 'q/0': '', 'q/data': '' });
-    // Other clients join late with old leases. Some use etcd's key format, which sorts after all native keys.
-    for (const [at, { id }] of leases.reverse().entries()) {
-      const key = `q/${id.toString(16).padStart(at % 3 === 0 ? 0 : 14, '0')}`;
-      await kv.put(key, `permits=${permits}`, { lease: id });
-      queue.push({ key });
-      if (at % 2 === 0) continue;
-      const entry = {
-        isHolder: false,
-        key: acquire(permits).then((lock) => {
-          entry.isHolder = true;
-          return lock.key;
-        }),
-      };
-      await untilKeys(2 + queue.push(entry));
-    }
-    while (queue.length > 0) {
-      const holders = await Promise.all(queue.slice(0, permits).map(async ({ key }) => await key));
-      expect((await kv.holderOf('q'))?.key).toBe(holders[0]);
-      expect(queue.slice(permits).filter(({ isHolder }) => isHolder)).toEqual([]);
-      const at = queue.length % holders.length;
-      queue.splice(at, 1);
-      const { revision } = await kv.delete(holders[at] as string);
-      if (queue.length === 9) await client.compact(revision);
-    }
-  },
-);
+it.each([1, 3])('waiters are served in order of arrival, not in key order (permits: %d)', async (permits) => {
+  const leases = await Promise.all(Array.from({ length: 12 }, () => kv.lease(LONG)));
+  const queue: { key: Promise<string> | string; isHolder?: boolean }[] = [];
+  await kv.putMany({ 'q/0': '', 'q/data': '' });
+  // Other clients join late with old leases. Some use etcd's key format, which sorts after all native keys.
+  for (const [at, { id }] of leases.reverse().entries()) {
+    const key = `q/${id.toString(16).padStart(at % 3 === 0 ? 0 : 14, '0')}`;
+    await kv.put(key, `permits=${permits}`, { lease: id });
+    queue.push({ key });
+    if (at % 2 === 0) continue;
+    const entry = {
+      isHolder: false,
+      key: acquire(permits).then((lock) => {
+        entry.isHolder = true;
+        return lock.key;
+      }),
+    };
+    await untilKeys(2 + queue.push(entry));
+  }
+  while (queue.length > 0) {
+    const holders = await Promise.all(queue.slice(0, permits).map(async ({ key }) => await key));
+    expect((await kv.holderOf('q'))?.key).toBe(holders[0]);
+    expect(queue.slice(permits).filter(({ isHolder }) => isHolder)).toEqual([]);
+    const at = queue.length % holders.length;
+    queue.splice(at, 1);
+    const { revision } = await kv.delete(holders[at] as string);
+    if (queue.length === 9) await client.compact(revision);
+  }
+});
 
 it("a key with a TTL under a lock's prefix is not mistaken for a waiter", async () => {
   await kv.put('q/20240131120000', 'a report', LONG);

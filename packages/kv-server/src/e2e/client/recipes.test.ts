@@ -214,20 +214,17 @@ describe('a registration', () => {
     ['deleted', () => kv.delete('me')],
     ['put without a lease', () => kv.put('me', 'other')],
     ['ended with its lease', () => revokeLeaseOf('me')],
-  ])(
-    'restores its latest value after its key is %s',
-    async (_, remove) => {
-      const registration = await kv.register('me', 'one', LONG);
-      const events = eventsOf(registration);
-      expect(await Promise.all([registration.update('x'), registration.update('two')])).toEqual([true, true]);
-      await remove();
-      await until('two events', () => events.length === 2);
-      expect([events, (await kv.get('me'))?.text]).toEqual([['lost', 'registered'], 'two']);
-      await registration.close();
-      expect([await kv.get('me'), registration.registered]).toEqual([null, false]);
-      await expect(registration.update('late')).rejects.toMatchObject({ code: 'closed' });
-    },
-  );
+  ])('restores its latest value after its key is %s', async (_, remove) => {
+    const registration = await kv.register('me', 'one', LONG);
+    const events = eventsOf(registration);
+    expect(await Promise.all([registration.update('x'), registration.update('two')])).toEqual([true, true]);
+    await remove();
+    await until('two events', () => events.length === 2);
+    expect([events, (await kv.get('me'))?.text]).toEqual([['lost', 'registered'], 'two']);
+    await registration.close();
+    expect([await kv.get('me'), registration.registered]).toEqual([null, false]);
+    await expect(registration.update('late')).rejects.toMatchObject({ code: 'closed' });
+  });
 
   it('yields to a newer registration of the same key', async () => {
     const older = await kv.register('me', 'older', LONG);

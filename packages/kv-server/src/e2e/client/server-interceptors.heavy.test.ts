@@ -216,21 +216,17 @@ describe('pipelined writes', () => {
           values.map((value) => ({ op: 'append', key, value })),
         ),
     ],
-  ])(
-    'keep their order even if an interceptor approves them in reverse (%s protocol)',
-    async (key, write) => {
-      const waiting: (() => void)[] = [];
-      current = (_, next) => new Promise<void>((resolve) => waiting.push(resolve)).then(next);
-      const written = write(key.toUpperCase());
-      await until('all writes to wait', () => waiting.length === values.length);
-      expect(server.service.inFlight).toBe(values.length);
-      current = pass;
-      for (const allow of waiting.reverse())
-        await new Promise((resolve) => setImmediate(resolve)).then(allow);
-      await written;
-      expect((await kv.get(key.toUpperCase()))?.text).toBe(values.join(''));
-    },
-  );
+  ])('keep their order even if an interceptor approves them in reverse (%s protocol)', async (key, write) => {
+    const waiting: (() => void)[] = [];
+    current = (_, next) => new Promise<void>((resolve) => waiting.push(resolve)).then(next);
+    const written = write(key.toUpperCase());
+    await until('all writes to wait', () => waiting.length === values.length);
+    expect(server.service.inFlight).toBe(values.length);
+    current = pass;
+    for (const allow of waiting.reverse()) await new Promise((resolve) => setImmediate(resolve)).then(allow);
+    await written;
+    expect((await kv.get(key.toUpperCase()))?.text).toBe(values.join(''));
+  });
 
   it('all complete if an interceptor lets only one of them run at a time', async () => {
     let last: Promise<unknown> = Promise.resolve();

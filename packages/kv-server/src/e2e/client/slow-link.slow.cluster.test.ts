@@ -41,42 +41,45 @@ const pageSocket: ClientOptions['connectSocket'] = (url, handlers) => {
 describe.concurrent.for([
   ['Node.js', undefined],
   ['a page', pageSocket],
-] as const)('a client with default options in %s, on a link with 1 Mbit/s and 300 ms of latency', ([, connectSocket]) => {
-  async function start({ onTestFinished }: TestContext) {
-    const cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
-    const { hostname, port } = new URL(cluster.client.endpoints[0] as string);
-    const proxy = createServer({ noDelay: true }, (near) => {
-      const far = dial({ host: hostname, port: Number(port), noDelay: true });
-      throttle(near, far);
-      throttle(far, near);
-    });
-    await once(proxy.listen(0, '127.0.0.1'), 'listening');
-    const far = createClient(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, {
-      connectSocket,
-      discover: false,
-    });
-    onTestFinished(async () => {
-      await far.close();
-      proxy.close();
-      await cluster[Symbol.asyncDispose]();
-    });
-    await far.ready({ timeoutMs: 60_000 });
-    return { near: cluster.client, far };
-  }
+] as const)(
+  'a client with default options in %s, on a link with 1 Mbit/s and 300 ms of latency',
+  ([, connectSocket]) => {
+    async function start({ onTestFinished }: TestContext) {
+      const cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
+      const { hostname, port } = new URL(cluster.client.endpoints[0] as string);
+      const proxy = createServer({ noDelay: true }, (near) => {
+        const far = dial({ host: hostname, port: Number(port), noDelay: true });
+        throttle(near, far);
+        throttle(far, near);
+      });
+      await once(proxy.listen(0, '127.0.0.1'), 'listening');
+      const far = createClient(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, {
+        connectSocket,
+        discover: false,
+      });
+      onTestFinished(async () => {
+        await far.close();
+        proxy.close();
+        await cluster[Symbol.asyncDispose]();
+      });
+      await far.ready({ timeoutMs: 60_000 });
+      return { near: cluster.client, far };
+    }
 
-  it.for(['get', 'put'])('keeps a lock during a long %s', async (call, context) => {
-    const { near, far } = await start(context);
-    await near.put('get', LONG);
-    const lock = await far.lock('lock', { ttlMs: 7000 });
-    if (call === 'put') await far.put('put', LONG);
-    const item = await (call === 'put' ? near : far).get(call);
-    context.expect([item?.text === LONG, lock.signal.aborted]).toEqual([true, false]);
-  });
+    it.for(['get', 'put'])('keeps a lock during a long %s', async (call, context) => {
+      const { near, far } = await start(context);
+      await near.put('get', LONG);
+      const lock = await far.lock('lock', { ttlMs: 7000 });
+      if (call === 'put') await far.put('put', LONG);
+      const item = await (call === 'put' ? near : far).get(call);
+      context.expect([item?.text === LONG, lock.signal.aborted]).toEqual([true, false]);
+    });
 
-  it('keeps a mirror up to date through a large change', async (context) => {
-    const { near, far } = await start(context);
-    const mirror = await far.mirror();
-    await mirror.waitFor((await near.put('long', LONG)).revision);
-    context.expect(mirror.get('long')?.text === LONG).toBe(true);
-  });
-});
+    it('keeps a mirror up to date through a large change', async (context) => {
+      const { near, far } = await start(context);
+      const mirror = await far.mirror();
+      await mirror.waitFor((await near.put('long', LONG)).revision);
+      context.expect(mirror.get('long')?.text === LONG).toBe(true);
+    });
+  },
+);

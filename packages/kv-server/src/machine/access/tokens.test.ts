@@ -40,11 +40,14 @@ it('a user can log in after another user has reached the login limit', () => {
   expect([countOf(access, 'service'), access.tokens.size]).toEqual([300, 10_001]);
 });
 
-it.each([5, 6])('a replica restored from a snapshot evicts the same logins as the original (level %i)', (level) => {
-  const access = withUsers();
-  logIn(access, level, 'probe', 0, 5_050);
-  logIn(access, level, 'service', 5_050, 4_950);
-  const restored = Access.restore(access.capture());
-  for (const each of [access, restored]) logIn(each, level, 'service', 10_000, 201);
-  expect(JSON.stringify(restored.capture())).toBe(JSON.stringify(access.capture()));
-});
+it.each([5, 6])(
+  'a replica restored from a snapshot evicts the same logins as the original (level %i)',
+  (level) => {
+    const access = withUsers();
+    logIn(access, level, 'probe', 0, 5_050);
+    logIn(access, level, 'service', 5_050, 4_950);
+    const restored = Access.restore(access.capture());
+    for (const each of [access, restored]) logIn(each, level, 'service', 10_000, 201);
+    expect(JSON.stringify(restored.capture())).toBe(JSON.stringify(access.capture()));
+  },
+);

@@ -152,14 +152,11 @@ describe('a succession', () => {
 it.each([
   [4, 3],
   [5, 2],
-])(
-  'at level %i, a compaction at revision 3 keeps the changes after revision %i',
-  async (level, kept) => {
-    const machine = new KvStateMachine();
-    apply(machine, encodeLevel(level));
-    for (let count = 0; count < 4; count++) run(machine, put(0));
-    run(machine, { do: 'compact', revision: 3 });
-    const { store } = await copyOf(machine);
-    expect([store.since, store.changesAfter]).toEqual([3, kept]);
-  },
-);
+])('at level %i, a compaction at revision 3 keeps the changes after revision %i', async (level, kept) => {
+  const machine = new KvStateMachine();
+  apply(machine, encodeLevel(level));
+  for (let count = 0; count < 4; count++) run(machine, put(0));
+  run(machine, { do: 'compact', revision: 3 });
+  const { store } = await copyOf(machine);
+  expect([store.since, store.changesAfter]).toEqual([3, kept]);
+});

@@ -129,22 +129,19 @@ describe.each(HAS_NAMESPACES ? ['namespaces', 'proxies'] : ['proxies'])('with %s
 describe('UDP', () => {
   const system = gossip({ ports: { client: '53/udp', gossip: '7946/udp' } });
 
-  it.runIf(HAS_NAMESPACES)(
-    'can be cut in one direction in network namespaces',
-    async () => {
-      const { environment, port } = await create('local', system);
-      expect(environment.description).toContain('in network namespaces');
-      await start(environment);
-      const beats = async (node: number, from: string) =>
-        (await askByUdp(port(node, 'client'))).heard[from] ?? 0;
-      await until('a beat', () => beats(2, 'n1'));
-      await environment.cut([CUT]);
-      await awaitLoss(environment);
-      const [lost, passing] = [await beats(2, 'n1'), await beats(1, 'n2')];
-      await until('more beats the other way', async () => (await beats(1, 'n2')) > passing + 3);
-      expect(await beats(2, 'n1')).toBe(lost);
-    },
-  );
+  it.runIf(HAS_NAMESPACES)('can be cut in one direction in network namespaces', async () => {
+    const { environment, port } = await create('local', system);
+    expect(environment.description).toContain('in network namespaces');
+    await start(environment);
+    const beats = async (node: number, from: string) =>
+      (await askByUdp(port(node, 'client'))).heard[from] ?? 0;
+    await until('a beat', () => beats(2, 'n1'));
+    await environment.cut([CUT]);
+    await awaitLoss(environment);
+    const [lost, passing] = [await beats(2, 'n1'), await beats(1, 'n2')];
+    await until('more beats the other way', async () => (await beats(1, 'n2')) > passing + 3);
+    expect(await beats(2, 'n1')).toBe(lost);
+  });
 
   it('works behind proxies, but the environment reports that it cannot be cut', async () => {
     const { environment, port } = await create('proxies', system);

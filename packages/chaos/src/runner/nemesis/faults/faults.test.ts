@@ -77,15 +77,12 @@ describe('a fault on a minority or majority of the nodes', () => {
     ['kill-majority', ['n1', 'n5', 'n4'], 'a majority killed: n1 (the leader), n5, n4'],
     ['pause-minority', ['n1', 'n5'], 'a minority paused: n1 (the leader), n5'],
     ['pause-majority', ['n1', 'n5', 'n4'], 'a majority paused: n1 (the leader), n5, n4'],
-  ])(
-    '%s hits its target and the nodes that follow it in the plan',
-    async (kind, nodes, description) => {
-      const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
-      expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
-        { status: 'installed', nodes, description },
-      ]);
-    },
-  );
+  ])('%s hits its target and the nodes that follow it in the plan', async (kind, nodes, description) => {
+    const environment = Object.assign(new ScriptedEnvironment(), { leader: 'n1' });
+    expect(await nest(environment, [{ kind, ...plan }])).toMatchObject([
+      { status: 'installed', nodes, description },
+    ]);
+  });
 
   it('is confirmed only if it has affected every one of its nodes', async () => {
     const environment = new ScriptedEnvironment();

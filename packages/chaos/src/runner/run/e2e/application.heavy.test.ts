@@ -245,10 +245,13 @@ describe('the thorough run of an application', () => {
       'a minute',
       /^liveness: worker did not resume after queue was restarted: .* a limit on the number of reconnection attempts/,
     ],
-  ] as const)('finds a worker that never resumes after an outage of its queue (%s)', async (after, reason) => {
-    const { results } = await runShop({ resumes: [after, Infinity] }, fields);
-    expect(results.reasons[0]).toMatch(reason);
-  });
+  ] as const)(
+    'finds a worker that never resumes after an outage of its queue (%s)',
+    async (after, reason) => {
+      const { results } = await runShop({ resumes: [after, Infinity] }, fields);
+      expect(results.reasons[0]).toMatch(reason);
+    },
+  );
 
   it.each(['vanishing', 'a minute'] as const)(
     'accepts a worker that resumes two minutes after an outage of its queue (%s)',
@@ -388,13 +391,10 @@ describe('an application without `done`', () => {
     ]);
   });
 
-  it.each(plans)(
-    'passes a %s run, with an assumption, if it has no bug',
-    async (_, fields) => {
-      const { results } = await runShop({}, { ...fields, workload: orders });
-      expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
-    },
-  );
+  it.each(plans)('passes a %s run, with an assumption, if it has no bug', async (_, fields) => {
+    const { results } = await runShop({}, { ...fields, workload: orders });
+    expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
+  });
 
   it('is inconclusive in a strict test, and the summary names the assumption', async () => {
     const { results, summary } = await runShop({}, { workload: orders, strict: true });

@@ -460,23 +460,26 @@ it.each([
   ['ignores the owner', 2000, 'invalid'],
   ['ignores the owner', 60_000, 'invalid'],
   ['ignores the owner after an expiry', 2000, 'invalid'],
-])('the lock workload judges a lock whose release %s (lease: %i ms, verdict: %s)', async (release, leaseMs, verdict) => {
-  const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
-  const client = clientOf((_, { f, key = '', value }) => {
-    const [lock, nowMs] = [locks.get(key), performance.now()];
-    if (f === 'release') {
-      const ignores = release === 'ignores the owner' || (release.endsWith('expiry') && lock?.hasExpired);
-      if (lock?.owner === value || ignores === true) locks.delete(key);
-      return { type: 'ok' };
-    }
-    if (lock !== undefined && nowMs <= lock.untilMs) return { type: 'ok', value: false };
-    locks.set(key, { owner: value, untilMs: nowMs + leaseMs, hasExpired: lock !== undefined });
-    return { type: 'ok', value: true };
-  });
-  const fields = { client, workload: workloads.lock({ leaseMs }), concurrency: 3, ratePerSecond: 100 };
-  const { results } = await run({}, { ...fields, nemesis: nemesis({ faults: ['pause'] }) });
-  expect(results.verdict).toBe(verdict);
-});
+])(
+  'the lock workload judges a lock whose release %s (lease: %i ms, verdict: %s)',
+  async (release, leaseMs, verdict) => {
+    const locks = new Map<string, { owner: unknown; untilMs: number; hasExpired: boolean }>();
+    const client = clientOf((_, { f, key = '', value }) => {
+      const [lock, nowMs] = [locks.get(key), performance.now()];
+      if (f === 'release') {
+        const ignores = release === 'ignores the owner' || (release.endsWith('expiry') && lock?.hasExpired);
+        if (lock?.owner === value || ignores === true) locks.delete(key);
+        return { type: 'ok' };
+      }
+      if (lock !== undefined && nowMs <= lock.untilMs) return { type: 'ok', value: false };
+      locks.set(key, { owner: value, untilMs: nowMs + leaseMs, hasExpired: lock !== undefined });
+      return { type: 'ok', value: true };
+    });
+    const fields = { client, workload: workloads.lock({ leaseMs }), concurrency: 3, ratePerSecond: 100 };
+    const { results } = await run({}, { ...fields, nemesis: nemesis({ faults: ['pause'] }) });
+    expect(results.verdict).toBe(verdict);
+  },
+);
 
 it('a run suggests `cas: false` if compare-and-set is the only function that never succeeds', async () => {
   const store = new MemoryStore('register');

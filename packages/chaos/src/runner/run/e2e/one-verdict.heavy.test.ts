@@ -158,15 +158,19 @@ it('analyze does not check logs that the run did not check', async () => {
 it.each([
   [true, 'unknown'],
   [false, 'valid'],
-])('a run does not blame lost data on nodes that started with old data (data lost: %s, verdict: %s)', async (forgets, verdict) => {
-  const [store, cluster] = [new MemoryStore('set'), await FakeCluster.create()];
-  onTestFinished(() => cluster.remove());
-  const outcome = await runInMemory({
-    workload: workloads.set(QUICK),
-    client: clientOf((_, operation) => store.apply(operation)),
-    nemesis: faultAfter(400, () => forgets && store.forget()),
-    makeEnvironment: async () => Object.assign(cluster, { doubts: ['a service wrote to its copy of rows'] }),
-  });
-  for (const results of [outcome.results, ...(await judgeAgain(outcome))])
-    expect(results.verdict).toBe(verdict);
-});
+])(
+  'a run does not blame lost data on nodes that started with old data (data lost: %s, verdict: %s)',
+  async (forgets, verdict) => {
+    const [store, cluster] = [new MemoryStore('set'), await FakeCluster.create()];
+    onTestFinished(() => cluster.remove());
+    const outcome = await runInMemory({
+      workload: workloads.set(QUICK),
+      client: clientOf((_, operation) => store.apply(operation)),
+      nemesis: faultAfter(400, () => forgets && store.forget()),
+      makeEnvironment: async () =>
+        Object.assign(cluster, { doubts: ['a service wrote to its copy of rows'] }),
+    });
+    for (const results of [outcome.results, ...(await judgeAgain(outcome))])
+      expect(results.verdict).toBe(verdict);
+  },
+);

@@ -145,22 +145,25 @@ describe('a random round', () => {
     expect(cluster.isWhole).toBe(true);
   });
 
-  it.each([3, 5])('keeps a majority connected in a cluster of %i nodes if the test requires a majority', async (size) => {
-    const { plan, rounds } = await planOf({}, { keepsMajority: 'it has no disk' }, size);
-    const counts = new Set<number>();
-    let isPausedAndCut = false;
-    const setUp = (cluster: Cluster): void =>
-      watch(clusterOf(size, cluster), () => {
-        const isCut = (id: string, end: 'from' | 'to'): boolean =>
-          cluster.links.filter((link) => link[end] === id).length === size - 1;
-        const cut = cluster.nodes.map(({ id }) => id).filter((id) => isCut(id, 'from') || isCut(id, 'to'));
-        counts.add(new Set([...cut, ...cluster.paused, ...cluster.down]).size);
-        isPausedAndCut ||= cut.some((id) => cluster.paused.has(id));
-      });
-    await run({ setUp }, playing(plan, rounds.slice(0, 20)));
-    expect(Math.max(...counts)).toBe((size - 1) / 2);
-    expect(isPausedAndCut).toBe(true);
-  });
+  it.each([3, 5])(
+    'keeps a majority connected in a cluster of %i nodes if the test requires a majority',
+    async (size) => {
+      const { plan, rounds } = await planOf({}, { keepsMajority: 'it has no disk' }, size);
+      const counts = new Set<number>();
+      let isPausedAndCut = false;
+      const setUp = (cluster: Cluster): void =>
+        watch(clusterOf(size, cluster), () => {
+          const isCut = (id: string, end: 'from' | 'to'): boolean =>
+            cluster.links.filter((link) => link[end] === id).length === size - 1;
+          const cut = cluster.nodes.map(({ id }) => id).filter((id) => isCut(id, 'from') || isCut(id, 'to'));
+          counts.add(new Set([...cut, ...cluster.paused, ...cluster.down]).size);
+          isPausedAndCut ||= cut.some((id) => cluster.paused.has(id));
+        });
+      await run({ setUp }, playing(plan, rounds.slice(0, 20)));
+      expect(Math.max(...counts)).toBe((size - 1) / 2);
+      expect(isPausedAndCut).toBe(true);
+    },
+  );
 
   it('passes replicas that keep their data only in memory if the test kills only single nodes', async () => {
     let copies = new Set<string>();

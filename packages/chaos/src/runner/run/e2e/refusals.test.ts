@@ -46,17 +46,20 @@ it.each<[string, string, Fails, Partial<Workload>]>([
     (count, _, hadFault) => hadFault && count % 4 === 0,
     declared,
   ],
-])('a run that ends with refused writes gets the right verdict: refusals %s (%s)', async (_, verdict, fails, fields) => {
-  let [count, hadFault] = [0, false];
-  const answer = (node: string): Outcome =>
-    fails(++count, node, hadFault) ? { type: 'fail' } : { type: 'ok', value: count < 20 };
-  const { results } = await runInMemory({
-    workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
-    client: clientOf(answer),
-    nemesis: faultAfter(60, () => (hadFault = true)),
-    ratePerSecond: 50,
-    tolerates: 1,
-  });
-  expect(results.verdict, results.reasons.join()).toBe(verdict);
-  expect(results.survival?.map(({ data }) => data)).toEqual(['safe']);
-});
+])(
+  'a run that ends with refused writes gets the right verdict: refusals %s (%s)',
+  async (_, verdict, fails, fields) => {
+    let [count, hadFault] = [0, false];
+    const answer = (node: string): Outcome =>
+      fails(++count, node, hadFault) ? { type: 'fail' } : { type: 'ok', value: count < 20 };
+    const { results } = await runInMemory({
+      workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
+      client: clientOf(answer),
+      nemesis: faultAfter(60, () => (hadFault = true)),
+      ratePerSecond: 50,
+      tolerates: 1,
+    });
+    expect(results.verdict, results.reasons.join()).toBe(verdict);
+    expect(results.survival?.map(({ data }) => data)).toEqual(['safe']);
+  },
+);

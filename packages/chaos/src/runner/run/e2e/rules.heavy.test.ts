@@ -236,14 +236,17 @@ describe('the rule crashes', () => {
   it.each([
     [[], 'invalid'],
     [['crashes'], 'valid'],
-  ] as const)("shows a crash with the end of the node's log (waived rules: %j, verdict: %s)", async (waive, verdict) => {
-    const { experiment, results, folder } = await runInMemory({ ...fields(), waive });
-    expect(results.verdict).toBe(verdict);
-    expect(summarize(experiment, results, '')).toMatch(
-      /Crashes: +n2 exited with code 134.*\n +\| panic: <b>/,
-    );
-    expect(await readFile(folder.file('report'), 'utf8')).toContain('n2 exited with code 134');
-  });
+  ] as const)(
+    "shows a crash with the end of the node's log (waived rules: %j, verdict: %s)",
+    async (waive, verdict) => {
+      const { experiment, results, folder } = await runInMemory({ ...fields(), waive });
+      expect(results.verdict).toBe(verdict);
+      expect(summarize(experiment, results, '')).toMatch(
+        /Crashes: +n2 exited with code 134.*\n +\| panic: <b>/,
+      );
+      expect(await readFile(folder.file('report'), 'utf8')).toContain('n2 exited with code 134');
+    },
+  );
 
   it('quotes the error in JUnit and in Markdown', async () => {
     const run = await runInMemory(fields());

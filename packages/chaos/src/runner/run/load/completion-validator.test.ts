@@ -56,11 +56,14 @@ describe('what a client returns', () => {
     );
   });
 
-  it.each([1, 'OK', { rowCount: 1 }])('is rejected, rather than treated as a failed comparison, if a cas returns %o', (value) => {
-    expect(() => validator().validate(CAS, { type: 'ok', value })).toThrow(
-      mistake(/cas r \[1,2\]: expected true or/),
-    );
-  });
+  it.each([1, 'OK', { rowCount: 1 }])(
+    'is rejected, rather than treated as a failed comparison, if a cas returns %o',
+    (value) => {
+      expect(() => validator().validate(CAS, { type: 'ok', value })).toThrow(
+        mistake(/cas r \[1,2\]: expected true or/),
+      );
+    },
+  );
 
   it.each([undefined, null, 3, {}, { type: 'success' }, { type: 'ok', revision: 'x' }])(
     'is refused if it is not a completion: %o',

@@ -90,29 +90,23 @@ it.each<[string, string, Partial<Workload>]>([
   ['convergenceMs', 'valid', { convergenceMs: 6000 }],
   ['`done`', 'valid', { done }],
   ['that it has no background work', 'invalid', { done: 'acknowledged' }],
-])(
-  'a strict test of a slow system is judged by what it declares: %s (%s)',
-  async (_, verdict, fields) => {
-    const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
-      strict: true,
-    });
-    expect(results.verdict).toBe(verdict);
-    expect(results.causes?.some(({ code }) => code === 'assumption')).toBe(verdict === 'unknown');
-    const { reasons, assumptions } = results;
-    expect((await analyzeRun(folder, { workload })).results).toMatchObject({ reasons, assumptions });
-  },
-);
+])('a strict test of a slow system is judged by what it declares: %s (%s)', async (_, verdict, fields) => {
+  const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
+    strict: true,
+  });
+  expect(results.verdict).toBe(verdict);
+  expect(results.causes?.some(({ code }) => code === 'assumption')).toBe(verdict === 'unknown');
+  const { reasons, assumptions } = results;
+  expect((await analyzeRun(folder, { workload })).results).toMatchObject({ reasons, assumptions });
+});
 
-it.each([2, 4, 5])(
-  'the runner reports a write that is missing from one in %i final reads',
-  async (every) => {
-    let reads = 0;
-    const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
-    const isStale = (): boolean => reads++ % every === 0;
-    const { results } = await runShop(() => 0, 'read', undefined, fields, { isStale, isCompared: false });
-    expect(results.reasons).toEqual(['orders: 7 is not charged.']);
-  },
-);
+it.each([2, 4, 5])('the runner reports a write that is missing from one in %i final reads', async (every) => {
+  let reads = 0;
+  const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
+  const isStale = (): boolean => reads++ % every === 0;
+  const { results } = await runShop(() => 0, 'read', undefined, fields, { isStale, isCompared: false });
+  expect(results.reasons).toEqual(['orders: 7 is not charged.']);
+});
 
 it('the runner reports a write that is sometimes missing from final operations that are not declared as reads', async () => {
   let reads = 0;

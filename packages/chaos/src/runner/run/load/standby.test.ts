@@ -29,9 +29,12 @@ it.each<[string, (standby: Standby) => void, number]>([
   ['until its node leads', (standby) => standby.release('n1'), 100],
   ['until another node takes a write', (standby) => standby.complete(3, 'n2', true), 100],
   ['for a limited time if other nodes only read', (standby) => standby.complete(3, 'n2', false), 1000],
-])('Standby keeps the last free process of an unresponsive node in reserve %s', async (_, event, expected) => {
-  expect(await heldMs(event)).toBe(expected);
-});
+])(
+  'Standby keeps the last free process of an unresponsive node in reserve %s',
+  async (_, event, expected) => {
+    expect(await heldMs(event)).toBe(expected);
+  },
+);
 
 it('Standby keeps no process in reserve for a node that still serves reads', async () => {
   const read = (standby: Standby): void => {

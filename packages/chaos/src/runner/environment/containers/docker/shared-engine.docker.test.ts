@@ -87,14 +87,11 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       },
     );
 
-    it.runIf(canUnshare)(
-      'does not choose containers if their published ports are unreachable',
-      async () => {
-        const apart = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
-        expect(await run(...apart, ...RUNNER, 'choose', folder)).toMatch(
-          /^local: .* publishes cannot be reached .*--network=host/,
-        );
-      },
-    );
+    it.runIf(canUnshare)('does not choose containers if their published ports are unreachable', async () => {
+      const apart = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+      expect(await run(...apart, ...RUNNER, 'choose', folder)).toMatch(
+        /^local: .* publishes cannot be reached .*--network=host/,
+      );
+    });
   },
 );

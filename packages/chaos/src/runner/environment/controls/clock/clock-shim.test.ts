@@ -327,16 +327,19 @@ describe('a program with the shim preloaded', () => {
     ['while it is idle', '', 'wall'],
     ['while it computes for another request', 'while (Date.now() >= begin);', 'wall'],
     ['with its monotonic clock', 'while (Date.now() >= begin);', 'wall-and-monotonic'],
-  ] as const)('runs each timer in its own async context after a clock change (%s)', async ([, work, clocks]) => {
-    const code = `const tenant = new async_hooks.AsyncLocalStorage(), begin = Date.now() - 60_000;
+  ] as const)(
+    'runs each timer in its own async context after a clock change (%s)',
+    async ([, work, clocks]) => {
+      const code = `const tenant = new async_hooks.AsyncLocalStorage(), begin = Date.now() - 60_000;
       const timer = tenant.run('ann', () => setInterval(() => {
         if (Date.now() >= begin) return;
         console.log(String(tenant.getStore()));
         clearInterval(timer);
       }, 5));
       tenant.run('bob', () => { set(0, '${clocks}'); ${work} });`;
-    expect(await printedBy(code)).toBe('ann');
-  });
+      expect(await printedBy(code)).toBe('ann');
+    },
+  );
 
   it('keeps the async context of a pending timer when another request restarts that timer', async () => {
     const code = `const tenant = new async_hooks.AsyncLocalStorage();

@@ -185,28 +185,25 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect(await aheadMs()).toBeLessThanOrEqual(0);
   });
 
-  it.runIf(has('python3'))(
-    'counts as moved only once the program has read the time',
-    async () => {
-      const { environment, ask } = await startTimeServers(python, ['clock']);
-      await ask(0);
-      const context = contextOf(environment, 'n1');
-      const jump = await clockJump.prepare(JUMP, context);
-      await clockJump.start(jump, context);
-      expect(await clockJump.evidence(jump, context)).toMatchObject({
-        status: 'indeterminate',
-        reason: expect.stringContaining('no process of n1 asked') as string,
-      });
-      expect((await ask(0)).time * 1000).toBeLessThan(Date.now() - DAY_MS / 2);
-      expect(await clockJump.evidence(jump, context)).toMatchObject({ status: 'installed' });
+  it.runIf(has('python3'))('counts as moved only once the program has read the time', async () => {
+    const { environment, ask } = await startTimeServers(python, ['clock']);
+    await ask(0);
+    const context = contextOf(environment, 'n1');
+    const jump = await clockJump.prepare(JUMP, context);
+    await clockJump.start(jump, context);
+    expect(await clockJump.evidence(jump, context)).toMatchObject({
+      status: 'indeterminate',
+      reason: expect.stringContaining('no process of n1 asked') as string,
+    });
+    expect((await ask(0)).time * 1000).toBeLessThan(Date.now() - DAY_MS / 2);
+    expect(await clockJump.evidence(jump, context)).toMatchObject({ status: 'installed' });
 
-      const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
-      const file = /FAKETIME_TIMESTAMP_FILE=([\w/-]+)/.exec(variables)?.[1] ?? '';
-      expect(existsSync(file)).toBe(true);
-      await environment.stop();
-      expect(existsSync(file)).toBe(false);
-    },
-  );
+    const variables = await readFile(`/proc/${(await ask(0)).pid}/environ`, 'utf8');
+    const file = /FAKETIME_TIMESTAMP_FILE=([\w/-]+)/.exec(variables)?.[1] ?? '';
+    expect(existsSync(file)).toBe(true);
+    await environment.stop();
+    expect(existsSync(file)).toBe(false);
+  });
 
   const isolated = ({ command }: Partial<SystemDefinition>): Partial<SystemDefinition> => ({
     command: (node) => ['python3', '-I', ...(command?.(node) as string[]).slice(1)],
@@ -225,15 +222,12 @@ describe.runIf(HAS_NAMESPACES && HAS_FAKETIME)('the wall clock of a native progr
     expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.04);
   });
 
-  it.runIf(has('python3'))(
-    'jumps without affecting a monotonic timer in Python',
-    async () => {
-      const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
-      await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
-      await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
-      expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);
-    },
-  );
+  it.runIf(has('python3'))('jumps without affecting a monotonic timer in Python', async () => {
+    const { environment, ask } = await startTimeServers(isolated(timer), ['clock']);
+    await environment.setClock('n1', { ...JUMP.setting, offsetMs: DAY_MS });
+    await until('the jump', async () => (await ask(0)).time * 1000 > Date.now() + DAY_MS / 2);
+    expect((await ask(0)).uptime).toBeGreaterThanOrEqual(0.05);
+  });
 
   it.runIf(has('python3'))(
     "is controlled without dropping the runner's own PYTHONPATH and LD_PRELOAD",

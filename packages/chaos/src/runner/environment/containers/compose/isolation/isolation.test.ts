@@ -184,23 +184,20 @@ describe('a setting that gives a container access to the outside', () => {
     },
   );
 
-  it.skipIf(process.platform === 'win32')(
-    'is removed if it mounts a socket, even indirectly',
-    async () => {
-      const folder = mkdtempSync(join(tmpdir(), 'seaworthy-'));
-      const file = join(folder, 'live');
-      const server = createServer().listen(file);
-      onTestFinished(() => void server.close(() => rmSync(folder, { recursive: true })));
-      await once(server, 'listening');
-      const a = { volumes: [`${file}:/live:ro`, `${folder}:/all:ro`], secrets: ['live'] };
-      const volumes = { bound: { driver_opts: { type: 'tmpfs', o: 'bind', device: folder } } };
-      const model = { services: { a }, secrets: { live: { file } }, volumes };
-      expect(isolate(model)).toHaveLength(3);
-      expect(a).toMatchObject({
-        secrets: [],
-        volumes: [{ target: '/all' }, { source: '/dev/null', target: '/all/live' }],
-      });
-      expect(model.volumes).toEqual({ bound: { labels } });
-    },
-  );
+  it.skipIf(process.platform === 'win32')('is removed if it mounts a socket, even indirectly', async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'seaworthy-'));
+    const file = join(folder, 'live');
+    const server = createServer().listen(file);
+    onTestFinished(() => void server.close(() => rmSync(folder, { recursive: true })));
+    await once(server, 'listening');
+    const a = { volumes: [`${file}:/live:ro`, `${folder}:/all:ro`], secrets: ['live'] };
+    const volumes = { bound: { driver_opts: { type: 'tmpfs', o: 'bind', device: folder } } };
+    const model = { services: { a }, secrets: { live: { file } }, volumes };
+    expect(isolate(model)).toHaveLength(3);
+    expect(a).toMatchObject({
+      secrets: [],
+      volumes: [{ target: '/all' }, { source: '/dev/null', target: '/all/live' }],
+    });
+    expect(model.volumes).toEqual({ bound: { labels } });
+  });
 });
