@@ -28,7 +28,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   'chaos:hostile': {
     args: '--time-limit 20s --only long-keys --seed 1',
     prints:
-      /responses: (?!none)[^]*^The servers have .*\n(?:(?:(?!- )|- [^:]+: (?:the p99 of|the leader changed|afterwards no server knew)).*\n)*(?:PASSED|FAILED)$/m,
+      /responses: (?!none)[^]*^The servers have .*\n(?:(?:(?!- )|- [^:]+: (?:the p99 latency of|the leader changed|after this step, no server knew)).*\n)*(?:PASSED|FAILED)$/m,
     exitCodes: [0, 1],
   },
   'chaos:jepsen': {
