@@ -36,6 +36,7 @@ export const ROUND_STEPS: readonly OptionalStep[] = [
   ...KINDS.map((kind) => TRAITS[kind].step),
   'power-losses',
   'crash-points',
+  'one-way-cuts',
 ];
 /** The base length that a paced plan gives to every fault that has steps. */
 const USUAL_MS = 3000;
