@@ -54,8 +54,8 @@ export class SplitBrainGuard {
 
 /**
  * Returns the reason why a node that receives a claim must stop, or null. It must stop if it runs alone while another
- * cluster counts it as a member. A node that an operator recovered from a lost cluster has a suffixed id, and keeps
- * running.
+ * cluster counts it as a member. The rule applies only if the node's member id is its plain name. A node that an
+ * operator recovered from a lost cluster has an id of the form `name..suffix`, and therefore keeps running.
  */
 export function checkClaim(
   { id, by, identity }: Extract<PeerRequest, { ask: 'claim' }>,

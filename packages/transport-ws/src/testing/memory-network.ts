@@ -35,7 +35,10 @@ export interface MemoryNetworkOptions {
   readonly limits?: Partial<TransportLimits>;
 }
 
-/** The transport at one end of a pipe: its id, and its place, which identifies its links. */
+/**
+ * The transport at one end of a pipe. `id` is its current id. `place` is the id with which it was created, and
+ * identifies its links even after the transport is renamed.
+ */
 type End = Pick<MemoryTransport, 'id' | 'place'>;
 
 /** A pipe for one snapshot or one question. */
@@ -91,8 +94,9 @@ export class MemoryNetwork {
   /**
    * Creates a transport for `id`. After it is closed, a new transport with the same id represents the restarted node.
    * With `knows`, the transport talks only to those nodes and to the members that `setPeers` names, and refuses all
-   * others. Without `knows`, it talks to all nodes. A transport with an address can be asked questions at that address,
-   * and may judge its peers.
+   * others. Without `knows`, it talks to all nodes. If the options give an `address`, other transports can send
+   * requests to that address with `ask`. The options may also give a `judge` hook, which admits or rejects each peer in
+   * the handshake.
    */
   transport(id: NodeId, facts?: PeerFacts, knows?: readonly NodeId[] | null): MemoryTransport;
   transport(id: NodeId, options: MemoryTransportOptions): MemoryTransport;

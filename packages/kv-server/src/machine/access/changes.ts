@@ -144,8 +144,9 @@ function inWords({ issues }: z.ZodError): string {
 
 /**
  * Decodes an access change. Returns null if the change cannot be parsed at this level. A change that merely exceeds a
- * limit is returned as `refused` instead, because existing logs may contain such changes. All releases must therefore
- * apply the same limits.
+ * limit is returned as `refused` instead, because existing logs may contain such changes. The limits thus decide
+ * whether a logged change takes effect. All releases must apply the same limits, or members that run different releases
+ * would reach different states from the same log.
  */
 export function decodeAccess(
   command: Uint8Array,

@@ -16,7 +16,7 @@ import type { Box, Path, Point } from './geometry.ts';
 import type { Label, Layout, PlacedNode } from './layout.ts';
 import { textWidth } from './text-width.ts';
 
-/** A cut between two nodes of one side. */
+/** A cut link between two nodes that are drawn in the same group (a `Side` of the layout). */
 export interface BrokenLink {
   readonly link: CutLink;
   /** Whether messages still pass from `link.to` to `link.from`. */

@@ -4,9 +4,13 @@ import type { Level } from '../levels.ts';
 import { NONE } from '../transaction-table.ts';
 
 /**
- * Why one version of a key precedes another. `first` and `second` are the witnesses of a {@link Fact}. For `readFirst`
- * and all reasons after it, `first` wrote or read the earlier version, `second` wrote or read the later version, and
- * `first` precedes `second`.
+ * Why one version of a key precedes another. `first` and `second` are the two transactions that a {@link Fact} names as
+ * evidence.
+ *
+ * For `readFirst` and all reasons listed below it, the following holds:
+ * - `first` wrote or read the earlier version.
+ * - `second` wrote or read the later version.
+ * - `first` precedes `second`.
  */
 export const Reason = {
   initial: 0,

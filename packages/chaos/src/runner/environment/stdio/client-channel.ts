@@ -60,7 +60,8 @@ export class ClientChannel implements Channel {
           resolve(reply);
         } else if (isStray(reply, id))
           correction ??= setTimeout(() => {
-            // If the test waives the rule, the client waits until its timeout, as Maelstrom's does.
+            // This reports a violation of the rule `protocol`. If the test waives that rule, the client keeps waiting
+            // for a reply until its timeout, as Maelstrom's client does.
             router.refuse(
               message,
               `a reply needs "in_reply_to": ${id} in its body, which is the msg_id of the request`,

@@ -11,15 +11,16 @@ interface Hold {
   readonly dueMs: number;
   readonly expiresMs: number;
   /**
-   * When the lock is released if a sequence of faults is active, so that the later steps of the sequence also hit a
-   * fresh lock.
+   * The time at which the lock is released during a fault sequence (a fault that strikes several times). The process
+   * then acquires a lock again, so that later strikes also hit a newly acquired lock.
    */
   readonly renewalMs: number;
   /** How many faults had ended when the lock was acquired. */
   readonly faultsBefore: number;
   /**
-   * `faultsAsked` is how many faults had ended when other processes last started asking for the lock. `answers` is how
-   * often they have asked since then.
+   * After each fault, other processes try to acquire the held lock. `faultsAsked` is the number of faults that had
+   * ended when the latest round of these attempts began. `answers` counts the attempts that were answered in that
+   * round.
    */
   faultsAsked: number;
   answers: number;
@@ -29,21 +30,28 @@ interface Hold {
 const POLL_MS = 50;
 /** Between faults, holds are short, so that a fault hits locks that were acquired just before it. */
 const HOLD_MS = { least: 100, spread: 300 };
-/** During a sequence, a hold is this much longer, because other processes must ask for the lock after a step. */
+/**
+ * A fault sequence is a fault that strikes several times. During a sequence, a lock is held this much longer, so that
+ * other processes have time to ask for the lock after a strike.
+ */
 const STEP_MS = 700;
 /**
  * After a fault, a lock is held until `answers` requests for it were answered and `leastMs` has passed, but no longer
  * than `mostMs`.
  */
 const CONTEST = { answers: 3, leastMs: 200, mostMs: 30_000 };
-/** Takeovers are rare, because a process that holds a lock which it has taken over no longer asks for other locks. */
+/**
+ * The chance that a process asks for a lock that {@link LateReleases} has left for others to take. The chance is low,
+ * because the process keeps such a lock for a while, and asks for no other locks during that time.
+ */
 const TAKEOVER_CHANCE = 0.1;
 
 /**
  * Divides the processes into three groups:
- * - A third acquire their own locks, and hold them into and through the next fault. Until there has been a kill, the
- * first of them waits for that fault however long it takes. That process also holds its lock through a whole sequence
- * of faults, while the others in this group renew theirs.
+ * - A third acquire their own locks, and hold them into and through the next fault. During a fault sequence (a fault
+ * that strikes several times), they release their locks and acquire them again. The first process is special in two
+ * ways. It holds its lock through a whole sequence. And until the run has had a kill, it waits for the next fault
+ * instead of releasing its lock after a short time.
  * - A third keep the locks that they acquire during a fault, when the system may have two leaders.
  * - The rest ask for the locks of the first two groups. In between they contend for the locks of `pool`, which they
  * release immediately.
@@ -113,8 +121,8 @@ export class LockGenerator implements OperationSource {
     this.#keepers.delete(process);
     if (keeps) {
       this.#keepers.add(process);
-      // Reuse the same lock. State that an earlier holder has left behind, such as a timer, can only end a hold of that
-      // same lock.
+      // Reuse the same lock to provoke a bug in which state left over from an earlier hold, such as a timer, ends the
+      // current hold. A lock with a new key would have no such state.
       const own = this.#ownLocks.get(process);
       if (previous?.f === 'release' && previous.key === own) return own;
       const fresh = `held_${this.#ownKeys++}`;

@@ -14,8 +14,8 @@ export interface LockOptions extends KeyOptions {
   /** A lock may expire this long after its `acquire` was invoked. Default: it is held until it is released. */
   readonly leaseMs?: number;
   /**
-   * A lock that is not released must be free after this long without faults. It must be between `leaseMs` and 100,000.
-   * Default: locks need not expire.
+   * A lock that is not released must be free after this long without faults. The value must be between `leaseMs` and
+   * 100,000. Default: locks need not expire.
    */
   readonly maxLeaseMs?: number;
 }
@@ -35,9 +35,10 @@ const schema = z
   });
 
 /**
- * A new owner calls `acquire` on a lock, and then `release`, either at once or after a fault. A lock is retired once it
- * is uncertain who holds it. A delayed acquire could block such a lock permanently, and without leases, a second
- * release could free it while the next owner holds it.
+ * A new owner calls `acquire` on a lock, and then `release`, either at once or after a fault. Once it is uncertain who
+ * holds a lock, the workload stops using that lock, for two reasons:
+ * - An `acquire` with an unknown outcome could take effect late, and block the lock permanently.
+ * - Without leases, it is not safe to repeat a `release`, which could free the lock while the next owner holds it.
  */
 export function lockWorkload(given?: LockOptions): Workload {
   const options = parseOptions('lock', schema, given);

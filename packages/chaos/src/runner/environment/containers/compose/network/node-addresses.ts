@@ -1,6 +1,6 @@
-// A node changes its address when its holder leaves each network and joins it again. The holder keeps its network
-// namespace, and therefore its packet filters. The engine moves the host names and the published ports to the new
-// address.
+// The network namespace of a node belongs to a container called its holder. To change the node's address, the holder
+// leaves each network and joins it again. The holder keeps its network namespace, and therefore its packet filters. The
+// engine moves the host names and the published ports to the new address.
 import { ChaosError } from '../../../../../errors.ts';
 import { runIn, type Shell } from '../../../shell.ts';
 import { docker } from '../../docker/docker-cli.ts';
