@@ -11,8 +11,8 @@ export interface StepOrder<T> {
 }
 
 /**
- * Orders operations step by step. All operations of one step come before those of the next step, and within a step they
- * are in the order of their calls.
+ * Orders operations step by step. All operations of one step come before those of the next step. Each step must already
+ * list its operations in the order of their calls.
  */
 export function orderSteps<T extends Operation<unknown, unknown>>(
   steps: Iterable<readonly T[]>,

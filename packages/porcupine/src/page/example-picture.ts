@@ -75,8 +75,8 @@ function bodyOf(example: Example, links: ExampleLinks): HTMLElement[] {
 }
 
 /**
- * Draws a cycle. The style sheet arranges the same elements as a ring if there is enough space, and otherwise as a
- * column.
+ * Draws a cycle. The style sheet arranges the same elements as a ring if the cycle has 2 to `LONGEST_RING` edges and
+ * there is enough space, and otherwise as a column.
  */
 function drawCycle({ edges, transactions }: Example, links: ExampleLinks): HTMLElement {
   const size = edges.length;

@@ -20,8 +20,8 @@ export interface Flaw {
 
 /**
  * Describes where JSON would change or drop a part of `value`, and how to fix that. Returns null if JSON preserves the
- * value. The reported path begins with `name`. Two harmless changes are allowed: a property that is `undefined` is left
- * out, and -0 becomes 0.
+ * value. The reported path begins with `name`. Two changes are allowed, because the value reads the same afterwards: a
+ * property that is `undefined` is left out, and -0 becomes 0.
  */
 export function whyNotJson(value: unknown, name: string): string | null {
   const flaw = flawIn(value, 0);

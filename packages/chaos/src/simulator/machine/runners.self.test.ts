@@ -78,7 +78,7 @@ it('simulate() runs all its default seeds, however slow the computer is', async 
   expect(await simulate({ stateMachine, workload, durationMs, clients: 1 })).toMatchObject({ seeds: 6 });
 });
 
-it("the simulate() of the main entry point gives the same result as the simulator's own simulate()", async () => {
+it("given a state machine, the simulate() of the main entry point gives the same result as the simulator's own simulate()", async () => {
   expect(await simulateAny(options)).toEqual(await simulate(options));
 });
 

@@ -8,8 +8,8 @@ const KEYS = Array.from({ length: 200 }, (_, number) => Buffer.from(`key ${numbe
 const VALUE_BYTES = 2_000;
 
 /**
- * Overwrites all keys once for each of `fills`. Each round fills several pages. The pages from before the last round
- * then hold only garbage.
+ * Overwrites all keys once for each of `fills`. Each round fills several pages. The history keeps about one round, so
+ * the pages from before the last two rounds then hold only garbage.
  */
 function overwrite(store: KeyValueStore, ...fills: readonly number[]): void {
   for (const fill of fills)

@@ -60,8 +60,9 @@ export function selectFaults(
   }
   const names = given.map((each) => (typeof each === 'string' ? each : each.name));
   const listed = readFaults(given).filter((fault) => !excepted.includes(fault));
-  // A name in `except` also removes the faults that include its effects. But such an indirect match never removes a
-  // fault that the test names, nor all faults of a group that the test names.
+  // A name in `except` also removes the faults that have it as a step, or that have all its effects on at least as many
+  // nodes. But such an indirect match never removes a fault that the test names, nor all faults of a group that the
+  // test names.
   const groups = given.map((name) => {
     const members = listed.filter((fault) => FAULTS.some((one) => one.fault === fault && one.group === name));
     return members.some(isAllowed) ? members.filter(isAllowed) : members;
