@@ -1,4 +1,5 @@
-// The plan of a thorough run: one pass over all goals, paced like a default run, and then random rounds until its time is over.
+// The plan of a thorough run: one pass over all goals, paced like a default run, and then fillers until its time is over.
+// The fillers are random rounds, alternating with the faults that `rounds-of-run.ts` chooses to repeat.
 import type { Random } from '../../../util/random.ts';
 import { diskSlow } from '../faults/disk/disk-slow.ts';
 import { latency } from '../faults/network/latency.ts';

@@ -228,5 +228,5 @@ it('a thorough run ends after fifteen minutes even if restarts are slow', async 
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
   expect(Math.abs((performance.now() - begin) / 60_000 - 15)).toBeLessThan(2);
   expect(stored.faults.map(({ id }) => id)).toEqual(played);
-  expect(stored.faults.at(-1)?.action.kind).toBe('random-round');
+  expect(stored.faults.slice(-2).map(({ action }) => action.kind)).toContain('random-round');
 });
