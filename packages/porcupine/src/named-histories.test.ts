@@ -117,6 +117,11 @@ describe('the explanation recognizes', () => {
     });
   });
 
+  it('a read is not blamed on a failed write that began after it', () => {
+    const lines = ['2 invoke read', '2 ok read 5', '1 invoke write 5', '1 fail write 5'];
+    expect(explain(register, lines)).toMatchObject({ kind: 'phantom-value' });
+  });
+
   it('a phantom value', () => {
     const lines = ['1 invoke write 5', '1 ok write 5', '2 invoke read', '2 ok read 6'];
     expect(explain(register, lines)).toMatchObject({ kind: 'phantom-value', operations: [2] });

@@ -45,7 +45,7 @@ function neverPut<I, O>(collection: Collection<I, O>, { key, core, operations, f
     if (later !== undefined) {
       return { kind: 'future-read', sentence: `${claim} before ${namePutting(collection, later)} began` };
     }
-    const refused = failed.find((other) => collection.puts(other) === value);
+    const refused = failed.find((other) => collection.puts(other) === value && mayPrecede(other, taking));
     if (refused !== undefined) {
       const sentence = `${claim}, but that value can only come from ${namePutting(collection, refused)}, which was reported as failed`;
       return { kind: 'dirty-read', sentence };

@@ -92,6 +92,7 @@ describe('the explanation gives the kind of violation and a sentence, for this m
     ],
     ['queue', '2 dequeue -> 8; 1 enqueue 8', 'future-read', /returned 8 before process 1's enqueue of 8/],
     ['queue', '1 enqueue 7 -> failed; 2 dequeue -> 7', 'dirty-read', /reported as failed/],
+    ['queue', '2 dequeue -> 7; 1 enqueue 7 -> failed', 'phantom-value', /never added to the queue/],
     [
       'queue',
       '1 enqueue 7; 2 dequeue -> 7 | 3 dequeue -> 7',
@@ -158,6 +159,7 @@ describe('the explanation gives the kind of violation and a sentence, for this m
     ],
     ['list-append', '2 read -> [8]; 1 append 8', 'future-read', /saw 8 before process 1's append of 8/],
     ['list-append', '1 append 7 -> failed; 2 read -> [7]', 'dirty-read', /reported as failed/],
+    ['list-append', '2 read -> [7]; 1 append 7 -> failed', 'phantom-value', /never appended/],
     [
       'list-append',
       '1 append 7; 2 read -> [7,7]',

@@ -41,7 +41,7 @@ function neverAppended({ key, appends, failedAppends }: Case, read: ListOperatio
     if (later !== undefined) {
       return { kind: 'future-read', sentence: `${claim} before ${nameAppend(later)} began` };
     }
-    const [refused] = failedAppends.get(value) ?? [];
+    const refused = failedAppends.get(value)?.find((append) => mayPrecede(append, read));
     if (refused !== undefined) {
       const sentence = `${claim}, but that value can only come from ${nameAppend(refused)}, which was reported as failed`;
       return { kind: 'dirty-read', sentence };

@@ -36,7 +36,7 @@ function neverWritten({ key, culprit, failed, operations }: CellViolation, other
     return { kind: 'contradiction', sentence: `${claim}, although that is the value that it expected` };
   const later = operations.find((operation) => operation.call > culprit.return && writes(operation, seen));
   if (later !== undefined) return notYetWritten({ key, culprit }, [later]);
-  const source = failed.find((operation) => writes(operation, seen));
+  const source = failed.find((operation) => operation.call <= culprit.return && writes(operation, seen));
   if (source !== undefined) {
     const sentence = `${claim}, but that value can only come from ${nameOperation(source)}, which was reported as failed`;
     return { kind: 'dirty-read', sentence };
