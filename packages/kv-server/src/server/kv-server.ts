@@ -1,4 +1,4 @@
-import { type NodeEvent, type NodeId, RaftError, type RaftNode, systemClock } from '@seaworthy/core';
+import { type NodeEvent, type NodeId, RaftError, type RaftNode } from '@seaworthy/core';
 import {
   type Address,
   type Certificates,
@@ -107,13 +107,7 @@ export class KvServer {
     this.#memory = memory;
     this.#monitor.quotaSetBy = () => memory?.quotaSetBy ?? [];
     const { syncs } = this.#monitor.meters;
-    // Delay commits only with the system clock, because a test with its own clock may await a write without advancing
-    // that clock.
-    const delaysCommits = complete.clock === systemClock;
-    this.#member = new Member(
-      { ...options, delaysCommits, onSync: (what, ms) => syncs[what].observe(ms) },
-      this.#program(),
-    );
+    this.#member = new Member({ ...options, onSync: (what, ms) => syncs[what].observe(ms) }, this.#program());
     this.#monitor.scrubber = () => this.#member.scrubber;
     const onDropped = (message: string): void =>
       options.onWarning({ component: 'server', code: 'traces_dropped', message });

@@ -146,6 +146,11 @@ export interface KvServerOptions extends EngineOptions {
   /** @internal The sampler that measures the use of `memoryBytes`, if the process has one. */
   readonly headroom?: Headroom;
   /**
+   * @internal Lets a sync on a slow disk wait for further writes. Only a server that has its own process sets this. An
+   * embedded server may run under a test's fake timers, where such a wait would never end.
+   */
+  readonly delaysCommits?: boolean;
+  /**
    * The memory limit for the requests of all clients together, in bytes. Default 64 MiB, or a sixteenth of
    * `memoryBytes` if that is less.
    */
@@ -232,6 +237,7 @@ type OptionalParts =
   | 'advertisePeers'
   | 'onRemoved'
   | 'onNewCluster'
+  | 'delaysCommits'
   | 'rootPassword'
   | 'strictAccess'
   | 'advertiseClients'

@@ -212,6 +212,7 @@ class Daemon {
       peerDetectionMs: peerDetectionMsAt(options.listenPeers, options.electionTimeoutMs),
       clock: systemClock,
       headroom: this.#headroom,
+      delaysCommits: true,
       onEvent: (event) => {
         logEvent(this.#logger, systemClock, event);
         if (event.type === 'progress') this.#pressureChecks.onWork();
