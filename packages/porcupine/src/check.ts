@@ -108,10 +108,10 @@ function* report<S, I, O>(
   start: number,
 ): Generator<void, PartitionResult<I, O>[]> {
   const deadline = settings.now() + settings.explainTimeLimit;
-  // Half of the time is kept for the explanations themselves.
-  const halfway = Number.isFinite(deadline) ? deadline - settings.explainTimeLimit / 2 : deadline;
+  // Most of the time is kept for the explanations themselves. A mutation usually shows in the first few steps.
+  const afterTenth = Number.isFinite(deadline) ? deadline - 0.9 * settings.explainTimeLimit : deadline;
   // If no explanation is wanted, the time limit must cover the whole call, including this step.
-  const watchDeadline = settings.explain ? halfway : Math.min(halfway, start + settings.timeLimit);
+  const watchDeadline = settings.explain ? afterTenth : Math.min(afterTenth, start + settings.timeLimit);
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {
     const outcome = outcomes[i]!;
