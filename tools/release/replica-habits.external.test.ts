@@ -105,7 +105,9 @@ async function expectRestart(event: RestartEvent, habit: Habit, hasResults: bool
     expect(JSON.parse(declared.stdout)).toMatchObject({ rows: '1a 2b 3c 4d', warnings: [] });
     return;
   }
-  const isUncovered = event.includes('0.4.0') || (event.includes('large') && !hasResults && !habit.isBinary);
+  const lacksState = event.includes('large') || habit.isBinary === true || habit.snapshotVaries === true;
+  const hasOtherResults = hasResults && (isDeployed || habit.needsDigest === true);
+  const isUncovered = event.includes('0.4.0') || (lacksState && !hasOtherResults);
   if (isUncovered && habit.options === undefined && (habit.firstReplay === undefined || habit.needsDigest))
     expect(report.warnings).toEqual(['replay_unverified']);
   // The member cannot detect that this replay went wrong, so it can only warn.

@@ -21,6 +21,8 @@ export interface Habit {
   readonly usesSqlite?: boolean;
   /** Whether `apply` gets entries, and the snapshot is bytes. */
   readonly isBinary?: boolean;
+  /** Whether two snapshots of the same state differ, so that no digest can confirm the state. */
+  readonly snapshotVaries?: boolean;
   readonly options?: string;
   /** False if the service works only until its first snapshot. */
   readonly canRestore?: boolean;
@@ -95,6 +97,7 @@ export const HABITS_OF_RESTORE: Readonly<Record<string, Habit>> = {
   },
   'has a JSON snapshot with the time in it': {
     methods: 'snapshot() { return { ...super.snapshot(), savedAt: Date.now() }; }',
+    snapshotVaries: true,
   },
   'lets SQLite count the ids': { usesSqlite: true, methods: '', stopsAtDeployment: true },
   'has its SQLite file as its snapshot': {

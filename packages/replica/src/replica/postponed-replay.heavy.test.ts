@@ -197,6 +197,18 @@ it('a member replays its log only once if no digest covers the log', async () =>
   expect(warnings).toEqual([expect.stringMatching(/replay_unverified.*option replay/)]);
 });
 
+it('a member warns if it can compare only the results of its replay, and not the state', async () => {
+  const start = await clusterOf('a');
+  {
+    await using first = await start('a', binaryList(quiet));
+    await first.propose(Uint8Array.of(1), LONG);
+  }
+  const onEvent = vi.fn<(event: ReplicaEvent) => void>();
+  await using replica = await start('a', binaryList(quiet), { onEvent });
+  await replica.ready(LONG);
+  expect(onEvent).toHaveBeenCalledWith(expect.objectContaining({ code: 'replay_unverified' }));
+});
+
 /** A list machine whose snapshot contains the time, and so differs at each call. */
 const timedList = (list: Pick<ReturnType<typeof catchingList>, 'items' | 'apply' | 'restore'>) => ({
   apply: (item: number) => list.apply(item),

@@ -52,8 +52,6 @@ export class ReplayCheck implements StateMachine<Outcome> {
   #stored: StoredOutcome | undefined;
   /** Whether a command of the user has run since the start or the last restore. */
   #hasCommands = false;
-  /** Whether any command has returned a value. If none has, the checksum of the results confirms nothing. */
-  #hasResults = false;
   #isSmall = true;
   #lastCostMs = 0;
 
@@ -81,7 +79,6 @@ export class ReplayCheck implements StateMachine<Outcome> {
     const outcomes = this.#machine.apply(entries);
     this.#applied = { term, index };
     this.#hasCommands ||= outcomes.some(isAnswer);
-    this.#hasResults ||= outcomes.some((outcome) => isAnswer(outcome) && outcome.type !== 'undefined');
     return outcomes;
   }
 
@@ -123,13 +120,11 @@ export class ReplayCheck implements StateMachine<Outcome> {
     if (!this.#hasCommands) return 'agrees';
     if (stored?.index !== this.through) return 'uncovered';
     if (machine.ownResults !== stored.results) return 'differs';
-    // A binary machine without `digest()` never has a digest of its state, so it would get the warning at every start.
-    // It counts as agreeing instead.
-    if (stored.state === undefined)
-      return this.#hasResults || machine.kind === 'binary' ? 'agrees' : 'uncovered';
+    // Equal results do not confirm the replay, because `apply` may return the same value whether or not it did its work.
+    if (stored.state === undefined) return 'uncovered';
     const { state } = outcomeOf(this.capture(true) as AppliedDigest);
-    if (state === undefined || state === stored.state) return 'agrees';
-    return (await isRepeatable(state, machine)) ? 'differs' : 'agrees';
+    if (state === stored.state) return 'agrees';
+    return state !== undefined && (await isRepeatable(state, machine)) ? 'differs' : 'uncovered';
   }
 
   /** Computes the digest of the state, and records whether the next digest will be cheap enough to take. */
