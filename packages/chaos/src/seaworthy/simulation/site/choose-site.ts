@@ -17,6 +17,8 @@ const NEAR: Limits = { roundTripMs: 10, syncMs: 5 };
  * so seldom hits bugs that need a rare order of events.
  */
 const SHARE_OF_SLOW_SITES = 1 / 3;
+/** A shorter run gets no slow site, because it could be over before its cluster has formed, and so test nothing. */
+const LEAST_MS_ON_SLOW_SITE = 20_000;
 
 /**
  * Draws the trial's site from the whole range that the manual supports. Some plans also use that range for the run
@@ -24,7 +26,8 @@ const SHARE_OF_SLOW_SITES = 1 / 3;
  */
 export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'electionTimeoutMs'>): Plan {
   const allowedMs = (given.electionTimeoutMs ?? Infinity) / ROUND_TRIPS_PER_TIMEOUT;
-  const widest = new SeededRandom(plan.seed ^ 0xfa4).chance(SHARE_OF_SLOW_SITES) ? SLOWEST : NEAR;
+  const hasTime = plan.durationMs >= LEAST_MS_ON_SLOW_SITE;
+  const widest = hasTime && new SeededRandom(plan.seed ^ 0xfa4).chance(SHARE_OF_SLOW_SITES) ? SLOWEST : NEAR;
   const limits = { ...widest, roundTripMs: Math.min(widest.roundTripMs, allowedMs) };
   const site = given.site ?? chooseSite(plan.seed, limits);
   const trialSite = given.site ?? chooseSite(plan.seed, SLOWEST);

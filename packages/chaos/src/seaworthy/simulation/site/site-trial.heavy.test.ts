@@ -55,4 +55,13 @@ describe('a site', () => {
     expect(rangeOf(sites.map(({ roundTripMs }) => roundTripMs))).toEqual([expect.closeTo(0.2, 1), 1_000]);
     expect(rangeOf(sites.map(({ syncMs }) => syncMs))).toEqual([expect.closeTo(0.1, 1), 200]);
   });
+
+  it('is slow in the main run only if that run is long enough to test something', () => {
+    const longestRoundTripMs = (durationMs: number): number =>
+      Math.max(
+        ...Array.from({ length: 100 }, (_, seed) => choosePlan(seed, { durationMs }).site?.roundTripMs ?? 0),
+      );
+    expect(longestRoundTripMs(10_000)).toBe(10);
+    expect(longestRoundTripMs(60_000)).toBe(1_000);
+  });
 });
