@@ -75,7 +75,12 @@ export type {
   Wait,
 } from './generators/generator.ts';
 export type { PerKeyOptions } from './generators/per-key.ts';
-export { defineWorkload, type FinalOperations, type Workload } from './workloads/workload.ts';
+export {
+  defineWorkload,
+  type FinalOperations,
+  type Workload,
+  type WorkloadDefinition,
+} from './workloads/workload.ts';
 
 export type { CheckerFunction, Checkers } from './checkers/checkers-of.ts';
 export type { CompletedOperation } from './history/completed-operation.ts';

@@ -15,7 +15,7 @@ import type { NemesisOptions } from '../nemesis/make-nemesis.ts';
 import { nodesUpTo, SETTINGS, whole } from '../run/setup/settings.ts';
 import type { MaelstromWorkloadName } from '../workloads/maelstrom/index.ts';
 import { isolationLevel } from '../workloads/options.ts';
-import type { Workload } from '../workloads/workload.ts';
+import type { WorkloadDefinition } from '../workloads/workload.ts';
 import type { BuiltInWorkloadName } from '../workloads/workloads.ts';
 import { maelstromSchema, MAX_PROGRAMS, type MaelstromOptions } from './maelstrom.ts';
 
@@ -51,7 +51,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly client?: Client<Port> | string | readonly string[];
   /** The nodes are processes of this program. It takes the place of `system` and `client`. */
   readonly maelstrom?: MaelstromOptions;
-  readonly workload: BuiltInWorkloadName | MaelstromWorkloadName | Workload;
+  readonly workload: BuiltInWorkloadName | MaelstromWorkloadName | WorkloadDefinition;
   /** The level that the system promises, for the workloads `list-append`, `rw-register` and `bank`. */
   readonly isolation?: IsolationLevelName;
   /** Names of faults and of their groups, and faults of your own. Default: the faults that the run's goals need. */

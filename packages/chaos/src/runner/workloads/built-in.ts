@@ -23,7 +23,7 @@ export function markBuiltIn(workload: Workload): Workload {
   const checks = checksOf(workload);
   const mark: Mark = { ...workload, checks };
   Object.defineProperty(checks[0], MARK, { value: mark });
-  if (typeof workload.done === 'object') Object.defineProperty(workload.done, MARK, { value: mark });
+  if (workload.done !== undefined) Object.defineProperty(workload.done, MARK, { value: mark });
   return workload;
 }
 
@@ -44,7 +44,7 @@ export function hasOwnGenerator(workload: Workload): boolean {
 
 /** Whether the test itself has set `done`. The `done` of a built-in workload is meant only for applications. */
 export function declaresDone({ done }: Workload): boolean {
-  return done === 'acknowledged' || (done !== undefined && !(MARK in done));
+  return done !== undefined && !(MARK in done);
 }
 
 /** The final operations that were made together with the workload's checkers. */

@@ -62,8 +62,8 @@ export interface Workload {
    * for this long. Default 15,000.
    */
   readonly convergenceMs?: number;
-  /** How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. */
-  readonly done?: Done | 'acknowledged';
+  /** How the runner sees that a job is done. */
+  readonly done?: Done;
   /**
    * One or more checkers. If their verdicts differ, `invalid` takes precedence over `unknown`, and `unknown` over
    * `valid`.
@@ -104,6 +104,15 @@ export interface Workload {
   /** Set for `kv` and `register`, whose operations a `TestClient` can perform too. */
   readonly storeModel?: SingleKeyWorkloadName;
 }
+
+/** A workload as a test writes it. */
+export interface WorkloadDefinition extends Omit<Workload, 'done'> {
+  /** How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. */
+  readonly done?: Done | 'acknowledged';
+}
+
+/** What `done: 'acknowledged'` stands for: no write needs any further work. */
+export const ACKNOWLEDGED: Done = { ask: () => undefined, when: () => true };
 
 /** The part of a workload that client processes perform. */
 export interface ClientActivity extends Omit<Workload, 'checker'> {
@@ -168,7 +177,7 @@ const schema = z.strictObject({
 });
 
 /** Validates a workload and gives it its type. Throws `bad_arguments`. */
-export function defineWorkload(workload: Workload): Workload {
+export function defineWorkload(workload: WorkloadDefinition): Workload {
   parseDefinition('workload', schema, workload);
-  return workload;
+  return workload.done === 'acknowledged' ? { ...workload, done: ACKNOWLEDGED } : (workload as Workload);
 }

@@ -10,7 +10,7 @@ import { MixedUpAnswers } from '../../clients/mixed-up-answers.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Outcome } from '../../history/operation.ts';
 import { ScriptedEnvironment } from '../../nemesis/testing/scripted-environment.test.support.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import { defineWorkload, type Workload } from '../../workloads/workload.ts';
 import { summarize } from '../output/summary.ts';
 import { repeatTest } from '../repeat-test.ts';
 import type { Experiment } from '../setup/experiment.ts';
@@ -48,12 +48,12 @@ const soldTwiceSoFar: Checker = {
 /** `isLate` tells whether the first 30 tickets have been sold. A broken system sells the tenth one twice. */
 function tickets(isBroken: boolean, change: (isLate: () => boolean, base: Workload) => Partial<Test>): Test {
   let sold = 0;
-  const workload: Workload = {
+  const workload = defineWorkload({
     name: 'tickets',
     generator: { f: 'take' },
     checker: soldTwice,
     done: 'acknowledged',
-  };
+  });
   const client = clientOf(() => ({ type: 'ok', value: ++sold === 11 && isBroken ? 10 : sold }));
   return { workload, client, nemesis: faultAfter(20), ...change(() => sold > 30, workload) };
 }

@@ -5,7 +5,7 @@ import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test
 import type { Checkers } from '../../checkers/checkers-of.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json } from '../../history/operation.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import { ACKNOWLEDGED, type Workload } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
@@ -89,7 +89,7 @@ it.each<[string, string, Partial<Workload>]>([
   ['nothing', 'unknown', {}],
   ['convergenceMs', 'valid', { convergenceMs: 6000 }],
   ['`done`', 'valid', { done }],
-  ['that it has no background work', 'invalid', { done: 'acknowledged' }],
+  ['that it has no background work', 'invalid', { done: ACKNOWLEDGED }],
 ])('a strict test of a slow system is judged by what it declares: %s (%s)', async (_, verdict, fields) => {
   const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
     strict: true,

@@ -49,7 +49,8 @@ export function atIsolation(workload: Workload, isolation: IsolationLevel, sourc
 export function workloadOfRecord(record: ExperimentRecord, given: Workload | undefined): Workload {
   const { workload: name, workloadOptions, isOwnWorkload, model } = record;
   if (given !== undefined) {
-    if (defineWorkload(given).name === name) return given;
+    const workload = defineWorkload(given);
+    if (workload.name === name) return workload;
     throw new ChaosError(
       'bad_arguments',
       `workload: expected ${name}, which this run used, found ${given.name}`,
