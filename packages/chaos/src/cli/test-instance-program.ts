@@ -3,7 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { inspect } from 'node:util';
 
 import { ChaosError, messageOf } from '../errors.ts';
-import { EXIT, NO_VERDICT } from '../runner/run/exit-codes.ts';
+import { EXIT, exitCodeOf, NO_VERDICT } from '../runner/run/exit-codes.ts';
 import { SIGNALS } from '../runner/run/interrupt.ts';
 import { columnsOf } from '../util/printable-output.ts';
 import { commandOf, type RunSettings } from './options.ts';
@@ -45,6 +45,8 @@ const calls: Calls = {
   async attempt(request, restrictions) {
     const attempt = await (own as RunInstance).attempt(request, restrictions);
     const { outcome, error, ...facts } = { error: undefined, ...attempt };
+    // The test's own exit hooks may depend on the code, for example to keep the logs of a failed run.
+    process.exitCode = outcome === undefined ? EXIT.crash : exitCodeOf(outcome.results.verdict);
     if (crash !== undefined && outcome?.results.verdict !== 'invalid') throw crash;
     return [facts, outcome ? { experiment: outcome.experiment, results: outcome.results } : toSent(error)];
   },

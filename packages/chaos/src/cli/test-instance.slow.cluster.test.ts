@@ -79,6 +79,11 @@ const FIXED_PORT = `const mock = net.createServer().listen(isFirstLoad ? 0 : Num
 mock.on('listening', () => fs.writeFileSync('port', String(mock.address().port)));`;
 
 describe.concurrent('a test file', () => {
+  it("gives the exit code of the run's verdict to its exit hooks", async (context) => {
+    const { code, calls } = await run(context, '', "isBroken = true; process.on('exit', note);");
+    expect([code, calls]).toEqual([1, 'load verdict exit 1']);
+  });
+
   it("is loaded once for a single run, and inherits the command's standard input and debugger", async (context) => {
     const top = `note(fs.readFileSync(0, 'utf8')); note((await import('node:inspector')).url()?.slice(0, 2));`;
     const command = await start(context, '', top, ['--inspect=127.0.0.1:0']);
