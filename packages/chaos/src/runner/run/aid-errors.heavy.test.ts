@@ -122,6 +122,15 @@ it.each<[string, Flaw]>([
   },
 );
 
+it('the runner repeats the run without its clock module if a child process may not read that module', async () => {
+  const denied = { type: 'fail', error: "  resource: '/chaos/wall-clock-shim.cjs'" } as const;
+  const { results, servers } = await run((server, { f }) =>
+    server.has('clock') && server.store.count >= 250 && f === 'add' ? denied : undefined,
+  );
+  expect(results.reasons).toEqual([]);
+  expect(servers.at(-1)?.aids).toEqual(['disk']);
+});
+
 it.each<[string, Flaw]>([
   ['loses writes', (_, { f }) => (f === 'add' ? LOST : undefined)],
   ['loses its data in a restart', ({ restarts, store }) => void (restarts > 0 && store.forget())],

@@ -11,8 +11,9 @@ import type { RunOutcome } from './run-experiment.ts';
 
 const ERRORS: Readonly<Record<Aid, RegExp>> = {
   disk: /\b(?:EXDEV|ENOSPC|AtomicMoveNotSupportedException)\b|cross-device link|no space left on device/i,
-  // libfaketime makes the deadline of Python's sleep invalid.
-  clock: /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]/,
+  // libfaketime makes the deadline of Python's sleep invalid. A child process with Node.js's permission model inherits
+  // the runner's clock module, but may not read it.
+  clock: /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|resource: '.*wall-clock-shim\.cjs'/,
 };
 
 const RESTARTING: readonly Effect[] = ['stops', 'restarts', 'shuts-down'];

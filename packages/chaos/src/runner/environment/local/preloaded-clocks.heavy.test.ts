@@ -112,7 +112,6 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
     expect(answer).toMatchObject({ title: 'own', timer: 'Timeout', keysOfDate: [] });
     expect(Math.max(answer.wallMs, answer.originMs)).toBeLessThan(Date.now() - DAY_MS / 2);
     expect(await environment.readClock('n1')).toMatchObject({ wallOffsetMs: -DAY_MS, monotonicOffsetMs: 0 });
-    await environment.stop();
     expect(environment.hasReplacedClocks).toBe(true);
   });
 

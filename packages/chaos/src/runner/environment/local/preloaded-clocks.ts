@@ -61,7 +61,7 @@ export class PreloadedClocks {
    * Always empty: a system that cannot run with the module just has no clock faults, as it would without the module.
    */
   readonly caveats: readonly Caveat[] = [];
-  /** Whether a process has loaded the module. Known once `stop` has resolved. */
+  /** Whether a process has loaded the module. Known once `verify` or `stop` has resolved. */
   wasLoaded = false;
   readonly #options: EnvironmentOptions;
   readonly #access: PreloadAccess;
@@ -163,6 +163,7 @@ export class PreloadedClocks {
     const timeoutMs = this.#options.startTimeoutMs ?? START_MS;
     const outcome = await poll(look, { timeoutMs, intervalMs: POLL_MS });
     const isLoaded = await hasLoaded(clock);
+    this.wasLoaded ||= isLoaded;
     if (outcome === 'ended' && (isLoaded || this.#logNamesShim(node))) {
       this.#obstacle = `${node} exited when it was started with the runner's clock module for Node.js, so it was started again without it, and ${REMEDY}`;
       return await this.#access.relaunch(node);
