@@ -1,5 +1,6 @@
 // Decides what the player injects next. Each batch of faults is chosen only after the previous batch is over, and so
 // depends on what that batch achieved.
+import type { Application } from '../../history/application.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
@@ -14,13 +15,14 @@ import type { PlayerOptions } from './play-plan.ts';
 /**
  * Yields the plan first. Then it retries, one by one, the faults that have not taken effect or met their goal. Then it
  * adds mild faults while the run has too few operations. If a retry may have restarted a stuck worker whose jobs the
- * runner cannot see, the faults of the dependencies are repeated at the end.
+ * runner cannot see, the faults of the dependencies are repeated at the end. So is a fault of a stored plan that comes
+ * before such a restart.
  */
 export function* roundsOf(options: PlayerOptions, injector: Injector): Generator<readonly FaultToPlay[]> {
   const { repeats = 0, run, environment, elapsedMs } = options;
   const attempts = new Map<string, number>();
-  const unwatched =
-    run?.work?.isSeen === false && options.plan.isStored !== true ? run.view.application : undefined;
+  const application = run?.work?.isSeen === false ? run.view.application : undefined;
+  const unwatched = options.plan.isStored === true ? undefined : application;
   const is = (test: (place: number) => boolean, fault: FaultToPlay): boolean =>
     unwatched !== undefined && test(placeOf(unwatched, fault, injector.faultOf(fault)));
   let mayHaveRepaired = false;
@@ -56,9 +58,32 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
     const fault = mild[at % mild.length] as FaultToPlay;
     yield again(fault, elapsedMs() + fault.stopMs - fault.startMs);
   }
+  if (application !== undefined && options.plan.isStored === true)
+    for (const fault of findHidden(faults, application, injector).filter(hasWorked)) yield again(fault);
   if (!mayHaveRepaired) return;
   const ofDependencies = faults.filter((fault) => is(hitsDependency, fault) && hasWorked(fault));
   for (const fault of ofDependencies) yield again(fault);
+}
+
+/**
+ * The faults of dependencies that are followed by the restart of a worker which they may have left stuck. The planner
+ * avoids this order, but an edited plan or a plan of 0.5.0 may have it. They are returned in the planner's order.
+ */
+function findHidden(
+  faults: readonly FaultToPlay[],
+  application: Application,
+  injector: Injector,
+): FaultToPlay[] {
+  const placed = faults.map((fault) => ({
+    fault,
+    place: placeOf(application, fault, injector.faultOf(fault)),
+  }));
+  const isRepairedAfter = (at: number, place: number): boolean =>
+    placed.slice(at + 1).some((later) => mayRestartWorker(later.place) && later.place < place);
+  return placed
+    .filter(({ place }, at) => hitsDependency(place) && isRepairedAfter(at, place))
+    .sort((a, b) => a.place - b.place)
+    .map(({ fault }) => fault);
 }
 
 /** The faults of a stored plan that have not been injected, in any attempt. */

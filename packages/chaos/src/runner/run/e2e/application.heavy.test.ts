@@ -415,6 +415,23 @@ describe('an application without `done`', () => {
     expect([later[0], later.at(-1), results.verdict]).toEqual(['api', 'queue', 'invalid']);
   });
 
+  it('shows a stuck worker even if a stored plan restarts that worker last', async () => {
+    const kill = (node: string, startMs: number) => ({
+      id: node,
+      startMs,
+      stopMs: startMs + 3000,
+      action: { kind: 'kill', target: { prefer: 'anybody', draw: 0, node } },
+    });
+    const faults = [kill('queue', 2000), kill('worker', 10_000)];
+    const plan = { seed: 1, nodes: ['api', 'worker', 'queue'], timeLimitSeconds: 20, faults, leftOut: [] };
+    const { results } = await runShop(
+      { stuck: ['worker', 'after an outage'] },
+      { workload: orders, nemesis: nemesis({ plan }), timeLimit: 20 },
+    );
+    expect(results.faults.windows.map(({ id }) => id)).toEqual(['queue', 'worker', 'queue.2']);
+    expect(results.verdict).toBe('invalid');
+  });
+
   it('is observed until its traffic shows which services a worker needs', async () => {
     const shop = new Shop({});
     const [sends, begin] = [shop.sends, performance.now()];
