@@ -52,7 +52,7 @@ const shape = z.object({
 const setting = z.object({
   offsetMs: z.number(),
   rate: z.number().nonnegative(),
-  clocks: z.enum(['wall', 'wall-and-monotonic']),
+  clocks: z.enum(['wall', 'wall-and-monotonic']).optional(),
 });
 
 const damage = z.discriminatedUnion('kind', [
