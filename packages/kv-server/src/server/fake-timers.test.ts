@@ -8,27 +8,27 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { startServer } from './kv-server.ts';
 
-/** A real disk on which each sync appears to take 10 ms more, because the monotonic clock jumps by that much. */
-function slowDisk(): NodeFileSystem {
+/** Makes each sync appear to take 10 ms longer, by letting the monotonic clock jump by that much. */
+function slowDownSyncs(): void {
   let addedMs = 0;
   const now = performance.now.bind(performance);
-  const spy = vi.spyOn(performance, 'now').mockImplementation(() => now() + addedMs);
-  onTestFinished(() => spy.mockRestore());
+  vi.spyOn(performance, 'now').mockImplementation(() => now() + addedMs);
   const fileSystem = new NodeFileSystem();
   const open = fileSystem.open.bind(fileSystem);
-  fileSystem.open = async (...parameters) => {
+  vi.spyOn(NodeFileSystem.prototype, 'open').mockImplementation(async (...parameters) => {
     const file = await open(...parameters);
     const datasync = file.datasync.bind(file);
     file.datasync = () => datasync().then(() => void (addedMs += 10));
     return file;
-  };
-  return fileSystem;
+  });
+  onTestFinished(() => void vi.restoreAllMocks());
 }
 
 it('an embedded server on a slow disk answers writes while a test has faked setTimeout', async () => {
   const dataDirectory = await mkdtemp(join(tmpdir(), 'seaworthy-fake-timers-'));
   onTestFinished(() => rm(dataDirectory, { recursive: true }));
-  await using server = await startServer({ nodeId: 'n1', dataDirectory, fileSystem: slowDisk() });
+  slowDownSyncs();
+  await using server = await startServer({ nodeId: 'n1', dataDirectory });
   await server.ready();
   const write = async (count: number): Promise<string | undefined> => {
     await using client = await connect({ endpoints: [server.clientUrl] });
