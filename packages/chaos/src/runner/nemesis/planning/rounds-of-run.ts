@@ -2,9 +2,9 @@
 import type { Environment } from '../../environment/environment.ts';
 import { FAULTS } from '../faults/index.ts';
 import { randomRound, randomRoundWithin } from '../faults/random/random-round.ts';
-import { scopeOf, type RoundScope } from '../faults/random/round-scope.ts';
+import { isReplacedBy, scopeOf } from '../faults/random/round-scope.ts';
 import { findUnsupported } from '../interface/call-fault.ts';
-import { isSequence, type Fault } from '../interface/fault.ts';
+import type { Fault } from '../interface/fault.ts';
 import type { RunParameters } from '../interface/nemesis.ts';
 import type { Rounds } from './fillers.ts';
 import type { PlannerOptions } from './planner.ts';
@@ -58,18 +58,8 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
       : randomRoundWithin(scope);
   const faults = suitable.map((one) => (one === randomRound ? fault : one));
   if (!fills || scope === undefined) return { faults, rounds: undefined };
-  const repeated = suitable.filter((one) => one !== randomRound && isRepeated(one, scope, options));
+  const repeated = suitable.filter(
+    (one) => one !== randomRound && (listsFaults || !isReplacedBy(scope, one)),
+  );
   return { faults, rounds: { fault, repeats: repeated.map(({ name }) => name) } };
-}
-
-/** Whether the run repeats this fault between its rounds. */
-function isRepeated(fault: Fault, scope: RoundScope, options: PlannerOptions): boolean {
-  const { listsFaults = false, policy, application } = options;
-  if (listsFaults) return true;
-  if (fault.name === 'kill') return !scope.kinds.includes('kill');
-  // A sequence times its steps by the system's reactions, and so creates races that random strikes seldom do. A fault
-  // on all nodes, which is rare in a round, reveals what the earlier faults have left on the disks. Both often need
-  // several attempts, for which only a thorough run has the time.
-  const isThoroughOfCluster = policy.depth === 'thorough' && application === undefined;
-  return isThoroughOfCluster && (isSequence(fault) || fault.reach === 'all');
 }

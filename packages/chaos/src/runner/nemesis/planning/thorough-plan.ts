@@ -30,7 +30,10 @@ export function thoroughWindows(faults: readonly Fault[], options: PlannerOption
   // The plan uses the shortest possible times, so it has enough fillers even for the quickest system. The player drops
   // the fillers that would come too late.
   let leftMs = thoroughDuration(options) - leastMsOf(windows, options);
-  for (const filler of fillers(faults, options, random)) {
+  // An application gets only the kinds that its goals need, so no other kind is repeated.
+  const played = new Set(pass.flat().map(({ fault }) => fault.name));
+  const repeatable = options.rounds === undefined ? faults : faults.filter(({ name }) => played.has(name));
+  for (const filler of fillers(repeatable, options, random)) {
     if (leftMs <= 0) break;
     windows.push([filler]);
     leftMs -= leastMsOf([[filler]], options);

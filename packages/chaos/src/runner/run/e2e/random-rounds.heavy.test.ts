@@ -57,12 +57,21 @@ function watch(cluster: Cluster, look: () => void): void {
 }
 
 describe('the plan of a run with a time limit', () => {
-  it('fills its remaining time with rounds that the seed determines', async () => {
-    const { plan, rounds } = await planOf();
-    expect(plan.faults.slice(-rounds.length)).toEqual(rounds);
-    expect(rounds.length).toBeGreaterThan(250);
+  it('gives about half of its remaining time to rounds that the seed determines', async () => {
+    const { rounds } = await planOf();
+    const roundsMs = rounds.reduce((sum, { startMs, stopMs }) => sum + stopMs - startMs, 0);
+    expect(roundsMs / 3_600_000).toBeGreaterThan(0.3);
+    expect(roundsMs / 3_600_000).toBeLessThan(0.6);
     expect((await planOf()).rounds).toEqual(rounds);
     expect((await planOf({}, { seed: 2 })).rounds).not.toEqual(rounds);
+  });
+
+  it('repeats the faults that a round cannot replace, and no others', async () => {
+    const { plan } = await planOf();
+    const countOf = (kind: string): number => plan.faults.filter(({ action }) => action.kind === kind).length;
+    for (const kind of ['graceful-stop', 'rolling-restart', 'kill-all', 'sequence-lagging'])
+      expect(countOf(kind), kind).toBeGreaterThan(10);
+    for (const kind of ['pause', 'partition-halves']) expect(countOf(kind), kind).toBe(1);
   });
 
   it('varies the kinds, sizes and targets of the faults in its rounds', async () => {
@@ -120,7 +129,7 @@ describe('the plan of a run with a time limit', () => {
   it('repeats single kills between the rounds if a majority must keep running', async () => {
     const { plan, kinds } = await planOf({}, { keepsMajority: 'it has no disk' });
     expect(kinds).not.toContain('kill');
-    expect(plan.faults.filter(({ action }) => action.kind === 'kill').length).toBeGreaterThan(100);
+    expect(plan.faults.filter(({ action }) => action.kind === 'kill').length).toBeGreaterThan(30);
   });
 
   it('builds `random-round` from the other faults that the test lists, if there are any', async () => {
@@ -192,6 +201,38 @@ describe('a random round', () => {
     expect(results.assumptions ?? []).toEqual([]);
   });
 
+  it('never keeps a restarted node from its peers for more than a few seconds', async () => {
+    const { plan, rounds } = await planOf({}, {}, 2);
+    // A node of this cluster answers only once it has reached its peer.
+    const startedAt = new Map<string, number>();
+    let longestStartMs = 0;
+    const setUp = (cluster: Cluster): void => {
+      const { system } = clusterOf(2, cluster);
+      const restart = cluster.restart.bind(cluster);
+      cluster.restart = (node) => restart(node).then(() => void startedAt.set(node, performance.now()));
+      const finishStarts = (): void => {
+        for (const node of cluster.down) startedAt.delete(node);
+        if (cluster.links.length > 0 || cluster.paused.size > 0) return;
+        for (const since of startedAt.values())
+          longestStartMs = Math.max(longestStartMs, performance.now() - since);
+        startedAt.clear();
+      };
+      const status: typeof system.status = async (url, ...rest) => {
+        finishStarts();
+        if (startedAt.has(url.slice('scripted:'.length))) throw new Error('still starting');
+        return await (system.status as NonNullable<typeof system.status>)(url, ...rest);
+      };
+      cluster.system = { ...system, status };
+      watch(cluster, finishStarts);
+    };
+    const overlapping = rounds.filter(
+      ({ action: { strikes } }) => strikes.kill && (strikes.partition ?? strikes.pause),
+    );
+    await run({ setUp }, playing(plan, overlapping.slice(0, 30)));
+    expect(longestStartMs).toBeGreaterThan(1000);
+    expect(longestStartMs).toBeLessThan(2500);
+  });
+
   it('ends a time-limited run early if the system does not recover from the round', async () => {
     const { plan, rounds } = await planOf();
     let isStuck = false;
@@ -228,5 +269,5 @@ it('a thorough run ends after fifteen minutes even if restarts are slow', async 
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
   expect(Math.abs((performance.now() - begin) / 60_000 - 15)).toBeLessThan(2);
   expect(stored.faults.map(({ id }) => id)).toEqual(played);
-  expect(stored.faults.slice(-2).map(({ action }) => action.kind)).toContain('random-round');
+  expect(stored.faults.filter(({ action }) => action.kind === 'random-round').length).toBeGreaterThan(5);
 });

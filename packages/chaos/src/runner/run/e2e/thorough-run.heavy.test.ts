@@ -30,16 +30,15 @@ it('a thorough run passes a correct cluster and lists what it could not exercise
   ]);
 });
 
-it('a thorough run alternates random rounds with its sequences and its faults on all nodes', async () => {
+it('after its pass, a thorough run plays random rounds and the faults that rounds cannot replace', async () => {
   const { faults } = await planOf(900);
   const kindsOf = (areFillers: boolean): string[] =>
     faults.filter(({ isFiller = false }) => isFiller === areFillers).map(({ action }) => action.kind);
-  const everySecond = (first: number): Set<string> =>
-    new Set(kindsOf(true).filter((_, at) => at % 2 === first));
   const sequences = kindsOf(false).filter((kind) => kind.startsWith('sequence-'));
   expect(sequences).toContain('sequence-slow-elections');
-  expect(everySecond(0)).toEqual(new Set(['random-round']));
-  expect(everySecond(1)).toEqual(new Set([...sequences, 'kill-all']));
+  expect(new Set(kindsOf(true))).toEqual(
+    new Set(['random-round', ...sequences, 'kill-all', 'graceful-stop', 'rolling-restart']),
+  );
 });
 
 it('a thorough run raises the write rate until a node lags far behind', async () => {

@@ -2,6 +2,9 @@
 // the loops from disturbing each other's bookkeeping. First, a node belongs to at most one kill or pause at a time.
 // Second, the calls that change the environment run one at a time, since a cut may fail on a container that is being
 // killed.
+//
+// A server may exit by design if it cannot reach its peers for a while after its start. So if a restarted node is slow
+// to answer, the other strikes are suspended: the active ones end early, and no new one begins until the node answers.
 import { SeededRandom } from '@seaworthy/core';
 
 import { pauseFor } from '../../../../util/pause-for.ts';
@@ -13,10 +16,17 @@ import { oneWay } from '../network/grudge.ts';
 import type { SequenceSteps } from '../sequences/sequence-steps.ts';
 import type { RoundPlan, Strike, StrikeKind } from './draw-round.ts';
 
+/** The number of election timeouts for which the other strikes may keep a restarted node from answering. */
+const DISTURBED_START = 2;
+
 export class RoundPlayer {
   readonly #steps: SequenceSteps;
   readonly #plan: RoundPlan;
   readonly #end = new AbortController();
+  /** Aborted while the strikes are suspended, and after the end of the round. It ends all waits. */
+  #interruption = new AbortController();
+  /** Resolves when the latest suspension is over. */
+  #suspension: Promise<unknown> = Promise.resolve();
   /** The nodes that are currently killed or paused by a strike. */
   readonly #held = new Set<string>();
   /**
@@ -47,14 +57,17 @@ export class RoundPlayer {
   /** Prevents further strikes, and ends the active strikes early. */
   end(): void {
     this.#end.abort();
+    this.#interruption.abort();
   }
 
   async #repeat(kind: StrikeKind): Promise<void> {
     const strikes = this.#plan.strikes[kind] as readonly Strike[];
     for (let at = 0; !this.#end.signal.aborted; at++) {
       const strike = strikes[at % strikes.length] as Strike;
-      if (kind === 'partition' && strike.afterMs > 0) await this.#heal();
+      if (kind === 'partition' && (strike.afterMs > 0 || this.#interruption.signal.aborted))
+        await this.#heal();
       await this.#wait(strike.afterMs);
+      await this.#suspension;
       const nodes = await this.#inOrderOfAim(strike);
       if (this.#end.signal.aborted) break;
       const victim = this.#choose(kind, nodes);
@@ -128,8 +141,25 @@ export class RoundPlayer {
       await this.#wait(lengthMs);
       await this.#change(() => settleAll(victims.map((node) => steps.launch(node))));
       steps.note(`${victims.join(', ')} started`);
-      await settleAll(victims.map((node) => steps.awaitAnswer(node)));
+      await this.#awaitStart(victims);
     });
+  }
+
+  async #awaitStart(nodes: readonly string[]): Promise<void> {
+    const steps = this.#steps;
+    const late: string[] = [];
+    await settleAll(
+      nodes.map(async (node) => {
+        if (!(await steps.awaitAnswer(node, DISTURBED_START))) late.push(node);
+      }),
+    );
+    if (late.length === 0) return;
+    this.#interruption.abort();
+    const answers = settleAll(late.map(async (node) => void (await steps.awaitAnswer(node)))).finally(() => {
+      if (!this.#end.signal.aborted) this.#interruption = new AbortController();
+    });
+    this.#suspension = answers.catch(() => undefined);
+    await answers;
   }
 
   /**
@@ -195,6 +225,6 @@ export class RoundPlayer {
   }
 
   #wait(milliseconds: number): Promise<void> {
-    return pauseFor(milliseconds, this.#end.signal);
+    return pauseFor(milliseconds, this.#interruption.signal);
   }
 }

@@ -3,7 +3,7 @@
 // the environment.
 import type { Environment } from '../../../environment/environment.ts';
 import { isBackend, isCluster, serviceOf, type Application } from '../../../history/application.ts';
-import { reachesMajority } from '../../../history/effects.ts';
+import { reachesMajority, type Effect } from '../../../history/effects.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { peersOf, targetsOf } from '../../interface/nodes.ts';
 import type { Shape, StrikeKind } from './draw-round.ts';
@@ -77,6 +77,25 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
     losesPower: fits('power-loss-all'),
     groups,
   };
+}
+
+const EFFECTS_OF: Readonly<Record<StrikeKind, readonly Effect[]>> = {
+  kill: ['stops', 'restarts', 'loses-unsynced-data'],
+  pause: ['pauses'],
+  partition: ['cuts-links', 'isolates'],
+  delay: ['degrades-links'],
+  clock: ['moves-clocks'],
+};
+
+/**
+ * Whether the rounds do everything that this fault does, so that a run need not repeat the fault. No round does what a
+ * sequence does, which times its steps by the system's reactions. A fault on all nodes is too rare in rounds to count,
+ * and it reveals what the earlier faults have left on the disks.
+ */
+export function isReplacedBy({ kinds }: RoundScope, { effects = [], reach }: Fault): boolean {
+  return (
+    reach !== 'all' && effects.every((effect) => kinds.some((kind) => EFFECTS_OF[kind].includes(effect)))
+  );
 }
 
 /** One entry for each node, so that a larger role gets more rounds. */

@@ -260,11 +260,13 @@ export class SequenceSteps {
     if (this.#cuts.any) await this.#cuts.apply();
   }
 
-  async awaitAnswer(node: string): Promise<void> {
+  /** Resolves to whether the node has answered in time. `elections` limits the wait to that many election timeouts. */
+  async awaitAnswer(node: string, elections?: number): Promise<boolean> {
     const { environment } = this.context;
     // Some servers answer only once they have found a peer, which a cut may prevent.
-    await this.#poll(
-      this.#cuts.any ? this.#lengthOf(3) : this.#patienceMs,
+    const limit = elections ?? (this.#cuts.any ? 3 : undefined);
+    return await this.#poll(
+      limit === undefined ? this.#patienceMs : this.#lengthOf(limit),
       async () =>
         (
           await pollRoles(
