@@ -58,8 +58,11 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
       : randomRoundWithin(scope);
   const faults = suitable.map((one) => (one === randomRound ? fault : one));
   if (!fills || scope === undefined) return { faults, rounds: undefined };
+  // If the runner cannot see an application's work, restarts are moved to the start of the plan. A thorough plan
+  // underestimates how long they take, so repeating them could leave no time for the faults of the dependencies.
+  const mayRepeat = run?.withUnseenWork === undefined || policy.schedule !== 'thorough';
   const repeated = suitable.filter(
-    (one) => one !== randomRound && (listsFaults || !isReplacedBy(scope, one)),
+    (one) => one !== randomRound && (listsFaults || (mayRepeat && !isReplacedBy(scope, one))),
   );
   return { faults, rounds: { fault, repeats: repeated.map(({ name }) => name) } };
 }

@@ -4,6 +4,7 @@ import type { Application } from '../../history/application.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
+import type { Target } from '../interface/fault.ts';
 import { targetsOf } from '../interface/nodes.ts';
 import { hitsDependency, mayRestartWorker, placeOf } from '../planning/dependencies-last.ts';
 import { nameOfGoal } from '../planning/goals.ts';
@@ -74,14 +75,20 @@ function findHidden(
   application: Application,
   injector: Injector,
 ): FaultToPlay[] {
-  const placed = faults.map((fault) => ({
-    fault,
-    place: placeOf(application, fault, injector.faultOf(fault)),
-  }));
+  const placed = faults
+    .toSorted((a, b) => a.startMs - b.startMs)
+    .map((fault) => ({ fault, place: placeOf(application, fault, injector.faultOf(fault)) }));
   const isRepairedAfter = (at: number, place: number): boolean =>
     placed.slice(at + 1).some((later) => mayRestartWorker(later.place) && later.place < place);
+  // Only the last fault of each kind on each node counts.
+  const keyOf = ({ action }: FaultToPlay): string =>
+    `${action.kind} ${(action as { target?: Target }).target?.node}`;
+  const lastOf = new Map(placed.map(({ fault }) => [keyOf(fault), fault]));
   return placed
-    .filter(({ place }, at) => hitsDependency(place) && isRepairedAfter(at, place))
+    .filter(
+      ({ fault, place }, at) =>
+        lastOf.get(keyOf(fault)) === fault && hitsDependency(place) && isRepairedAfter(at, place),
+    )
     .sort((a, b) => a.place - b.place)
     .map(({ fault }) => fault);
 }

@@ -422,7 +422,7 @@ describe('an application without `done`', () => {
       stopMs: startMs + 3000,
       action: { kind: 'kill', target: { prefer: 'anybody', draw: 0, node } },
     });
-    const faults = [kill('queue', 2000), kill('worker', 10_000)];
+    const faults = [kill('worker', 10_000), kill('queue', 2000)];
     const plan = { seed: 1, nodes: ['api', 'worker', 'queue'], timeLimitSeconds: 20, faults, leftOut: [] };
     const { results } = await runShop(
       { stuck: ['worker', 'after an outage'] },
@@ -430,6 +430,11 @@ describe('an application without `done`', () => {
     );
     expect(results.faults.windows.map(({ id }) => id)).toEqual(['queue', 'worker', 'queue.2']);
     expect(results.verdict).toBe('invalid');
+  });
+
+  it('gets no repeated restarts in a thorough run, so that time remains for its dependencies', async () => {
+    const { results } = await runShop({}, { workload: orders, thorough: true, rate: 1 });
+    expect(results.faults.windows.filter(({ kind }) => kind === 'graceful-stop').length).toBeLessThan(4);
   });
 
   it('is observed until its traffic shows which services a worker needs', async () => {

@@ -201,37 +201,45 @@ describe('a random round', () => {
     expect(results.assumptions ?? []).toEqual([]);
   });
 
-  it('never keeps a restarted node from its peers for more than a few seconds', async () => {
-    const { plan, rounds } = await planOf({}, {}, 2);
-    // A node of this cluster answers only once it has reached its peer.
-    const startedAt = new Map<string, number>();
-    let longestStartMs = 0;
-    const setUp = (cluster: Cluster): void => {
-      const { system } = clusterOf(2, cluster);
-      const restart = cluster.restart.bind(cluster);
-      cluster.restart = (node) => restart(node).then(() => void startedAt.set(node, performance.now()));
-      const finishStarts = (): void => {
-        for (const node of cluster.down) startedAt.delete(node);
-        if (cluster.links.length > 0 || cluster.paused.size > 0) return;
-        for (const since of startedAt.values())
-          longestStartMs = Math.max(longestStartMs, performance.now() - since);
-        startedAt.clear();
+  it.each([0, 7000])(
+    'soon lets a restarted node reach its peers for the %i ms that it needs',
+    async (neededMs) => {
+      const { plan, rounds } = await planOf({}, {}, 2);
+      // A node of this cluster answers only once it has been in contact with its peer for long enough.
+      const starts = new Map<string, { at: number; disturbedAt: number }>();
+      let longestDisturbedMs = 0;
+      const setUp = (cluster: Cluster): void => {
+        const { system } = clusterOf(2, cluster);
+        const restart = cluster.restart.bind(cluster);
+        cluster.restart = (node) =>
+          restart(node).then(
+            () => void starts.set(node, { at: performance.now(), disturbedAt: performance.now() }),
+          );
+        const finishStarts = (): void => {
+          const now = performance.now();
+          for (const [node, start] of starts) {
+            if (cluster.links.length > 0 || cluster.paused.size > 0) start.disturbedAt = now;
+            else if (now - start.disturbedAt >= neededMs) starts.delete(node);
+            if (cluster.down.has(node)) starts.delete(node);
+            else longestDisturbedMs = Math.max(longestDisturbedMs, start.disturbedAt - start.at);
+          }
+        };
+        const status: typeof system.status = async (url, ...rest) => {
+          finishStarts();
+          if (starts.has(url.slice('scripted:'.length))) throw new Error('still starting');
+          return await (system.status as NonNullable<typeof system.status>)(url, ...rest);
+        };
+        cluster.system = { ...system, status };
+        watch(cluster, finishStarts);
       };
-      const status: typeof system.status = async (url, ...rest) => {
-        finishStarts();
-        if (startedAt.has(url.slice('scripted:'.length))) throw new Error('still starting');
-        return await (system.status as NonNullable<typeof system.status>)(url, ...rest);
-      };
-      cluster.system = { ...system, status };
-      watch(cluster, finishStarts);
-    };
-    const overlapping = rounds.filter(
-      ({ action: { strikes } }) => strikes.kill && (strikes.partition ?? strikes.pause),
-    );
-    await run({ setUp }, playing(plan, overlapping.slice(0, 30)));
-    expect(longestStartMs).toBeGreaterThan(1000);
-    expect(longestStartMs).toBeLessThan(2500);
-  });
+      const overlapping = rounds.filter(
+        ({ action: { strikes } }) => strikes.kill && (strikes.partition ?? strikes.pause),
+      );
+      await run({ setUp }, playing(plan, overlapping.slice(0, 30)));
+      expect(longestDisturbedMs).toBeGreaterThan(1000);
+      expect(longestDisturbedMs).toBeLessThan(2500);
+    },
+  );
 
   it('ends a time-limited run early if the system does not recover from the round', async () => {
     const { plan, rounds } = await planOf();

@@ -155,7 +155,7 @@ export class RoundPlayer {
     );
     if (late.length === 0) return;
     this.#interruption.abort();
-    const answers = settleAll(late.map(async (node) => void (await steps.awaitAnswer(node)))).finally(() => {
+    const answers = settleAll(late.map((node) => steps.awaitAnswer(node, Infinity))).finally(() => {
       if (!this.#end.signal.aborted) this.#interruption = new AbortController();
     });
     this.#suspension = answers.catch(() => undefined);

@@ -88,7 +88,7 @@ const EFFECTS_OF: Readonly<Record<StrikeKind, readonly Effect[]>> = {
 };
 
 /**
- * Whether the rounds do everything that this fault does, so that a run need not repeat the fault. No round does what a
+ * Whether the rounds have every effect of this fault, so that a run need not repeat the fault. No round does what a
  * sequence does, which times its steps by the system's reactions. A fault on all nodes is too rare in rounds to count,
  * and it reveals what the earlier faults have left on the disks.
  */

@@ -260,13 +260,15 @@ export class SequenceSteps {
     if (this.#cuts.any) await this.#cuts.apply();
   }
 
-  /** Resolves to whether the node has answered in time. `elections` limits the wait to that many election timeouts. */
-  async awaitAnswer(node: string, elections?: number): Promise<boolean> {
+  /**
+   * Resolves to whether the node has answered within that many election timeouts. With Infinity, the wait is as long as
+   * the other waits of a sequence. The default is short during a cut, because some servers answer only once they have
+   * found a peer.
+   */
+  async awaitAnswer(node: string, elections: number = this.#cuts.any ? 3 : Infinity): Promise<boolean> {
     const { environment } = this.context;
-    // Some servers answer only once they have found a peer, which a cut may prevent.
-    const limit = elections ?? (this.#cuts.any ? 3 : undefined);
     return await this.#poll(
-      limit === undefined ? this.#patienceMs : this.#lengthOf(limit),
+      elections === Infinity ? this.#patienceMs : this.#lengthOf(elections),
       async () =>
         (
           await pollRoles(
