@@ -5,7 +5,7 @@ import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import { RunView } from '../view/run-view.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import { builtInOptions } from '../workloads/built-in.ts';
-import { ACKNOWLEDGED, type Workload } from '../workloads/workload.ts';
+import { isDoneWhenAcknowledged, type Workload } from '../workloads/workload.ts';
 import { GuardedCheck, type CheckLimits } from './guarded-check.ts';
 import type { CheckReport } from './results.ts';
 import { isRuleViolated } from './rules/judge-rules.ts';
@@ -53,7 +53,7 @@ export class HistoryCheck {
   /** Creates the check of a run. `besides` names the workloads that ran beside the main one. */
   static of(workload: Workload, limits: CheckLimits, besides?: readonly string[]): HistoryCheck {
     const check = new HistoryCheck(checkersOf(workload), limits, besideCheckers(besides), workload.rules);
-    const isComplete = workload.final === undefined && workload.done === ACKNOWLEDGED;
+    const isComplete = workload.final === undefined && isDoneWhenAcknowledged(workload);
     check.#needsWholeRun = !isComplete && builtInOptions(workload) === undefined;
     return check;
   }

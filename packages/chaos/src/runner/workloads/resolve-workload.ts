@@ -5,7 +5,7 @@ import type { Json } from '../history/operation.ts';
 import { markBuiltIn } from './built-in.ts';
 import { MAELSTROM_WORKLOADS, type MaelstromWorkloadName } from './maelstrom/index.ts';
 import { isOrderedKeysName, ORDERED_KEYS_WORKLOAD_NAMES, type WorkloadName } from './workload-names.ts';
-import { defineWorkload, type Workload } from './workload.ts';
+import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts';
 import { workloads, type BuiltInWorkloadName } from './workloads.ts';
 
 /** The built-in workload of that name, if there is one. */
@@ -31,7 +31,7 @@ export function transactionModelOf({
  * `bad_arguments` if the experiment's kind of client cannot perform the workload.
  */
 export function resolveWorkload(experiment: {
-  readonly workload: WorkloadName | Workload;
+  readonly workload: WorkloadName | WorkloadDefinition;
   readonly client?: unknown;
 }): Workload | undefined {
   const { workload: given, client } = experiment;

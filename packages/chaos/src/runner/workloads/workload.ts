@@ -111,8 +111,13 @@ export interface WorkloadDefinition extends Omit<Workload, 'done'> {
   readonly done?: Done | 'acknowledged';
 }
 
-/** What `done: 'acknowledged'` stands for: no write needs any further work. */
-export const ACKNOWLEDGED: Done = { ask: () => undefined, when: () => true };
+/** A registered symbol, because a test file may use its own copy of this package. */
+const ACKNOWLEDGED = Symbol.for('seaworthy.chaos.acknowledged');
+
+/** Whether the workload was defined with `done: 'acknowledged'`. */
+export function isDoneWhenAcknowledged({ done }: Workload): boolean {
+  return done !== undefined && ACKNOWLEDGED in done;
+}
 
 /** The part of a workload that client processes perform. */
 export interface ClientActivity extends Omit<Workload, 'checker'> {
@@ -179,5 +184,10 @@ const schema = z.strictObject({
 /** Validates a workload and gives it its type. Throws `bad_arguments`. */
 export function defineWorkload(workload: WorkloadDefinition): Workload {
   parseDefinition('workload', schema, workload);
-  return workload.done === 'acknowledged' ? { ...workload, done: ACKNOWLEDGED } : (workload as Workload);
+  if (workload.done !== 'acknowledged') return workload as Workload;
+  const done = { ask: () => undefined, when: () => true, [ACKNOWLEDGED]: true };
+  // The copy keeps the prototype, because the workload may be an instance of a class.
+  return Object.assign(Object.create(Object.getPrototypeOf(workload) as object) as object, workload, {
+    done,
+  });
 }

@@ -5,7 +5,7 @@ import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test
 import type { Checkers } from '../../checkers/checkers-of.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json } from '../../history/operation.ts';
-import { ACKNOWLEDGED, type Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
@@ -31,7 +31,7 @@ async function runShop(
   delayOf: Delay,
   f = 'read',
   checker: Checkers = [(all) => allAreCharged(all)],
-  fields: Partial<Workload> = {},
+  fields: Partial<WorkloadDefinition> = {},
   { strict = false, isStale = (): boolean => false, isCompared = true } = {},
 ) {
   const orders = new Map<number, number>();
@@ -45,7 +45,7 @@ async function runShop(
     if (f === 'drain' || f === 'export') for (const order of charged) orders.delete(order);
     return { type: 'ok', value: f === 'export' ? { isComplete: true, orders: charged } : charged };
   });
-  const workload: Workload = {
+  const workload: WorkloadDefinition = {
     name: 'orders',
     generator: ({ unique }) => ({ f: 'order', value: unique() }),
     final: { f },
@@ -83,13 +83,13 @@ it.each(['read', 'audit', 'drain'])(
   },
 );
 
-const done: Workload['done'] = { ask: { f: 'read' }, when: () => true };
+const done: WorkloadDefinition['done'] = { ask: { f: 'read' }, when: () => true };
 
-it.each<[string, string, Partial<Workload>]>([
+it.each<[string, string, Partial<WorkloadDefinition>]>([
   ['nothing', 'unknown', {}],
   ['convergenceMs', 'valid', { convergenceMs: 6000 }],
   ['`done`', 'valid', { done }],
-  ['that it has no background work', 'invalid', { done: ACKNOWLEDGED }],
+  ['that it has no background work', 'invalid', { done: 'acknowledged' }],
 ])('a strict test of a slow system is judged by what it declares: %s (%s)', async (_, verdict, fields) => {
   const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
     strict: true,

@@ -15,7 +15,7 @@ import { canonical } from '../../view/comparison.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
 import { Confirmation } from '../../workloads/confirmation.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
-import { ACKNOWLEDGED, type Workload } from '../../workloads/workload.ts';
+import { isDoneWhenAcknowledged, type Workload } from '../../workloads/workload.ts';
 import type { AcceptedWork } from './accepted-work.ts';
 import { askCheckers, type CheckerAnswer } from './checker-answer.ts';
 import { Patience } from './patience.ts';
@@ -67,7 +67,7 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { convergenceMs = CONVERGENCE_MS } = workload;
   // Waiting cannot remove a violation of linearizability, so it helps only if there is another kind of checker.
   const mayHelp = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
-  const isSettled = workload.done === ACKNOWLEDGED && workload.convergenceMs === undefined;
+  const isSettled = isDoneWhenAcknowledged(workload) && workload.convergenceMs === undefined;
   const finals = mayHelp && !isSettled ? clients.listedFinals : 'none';
   if (finals === 'none') return await performFinals(parts);
   const expectsWork = workload.convergenceMs !== undefined || check.view.application !== undefined;

@@ -5,7 +5,7 @@ import { isOperation } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
-import { ACKNOWLEDGED, type Done, type Workload } from '../../workloads/workload.ts';
+import { isDoneWhenAcknowledged, type Done, type Workload } from '../../workloads/workload.ts';
 
 /** A write that the system has acknowledged. */
 export type Job = CompletedOperation;
@@ -25,14 +25,14 @@ export type WorkProbe = (open: readonly Job[], read: Read) => Promise<(jobs: rea
 /** False if a write is known to be done when it is acknowledged, because the test says so, or a built-in workload demands it. */
 export function hasJobs(workload: Workload): boolean {
   const { done, convergenceMs } = workload;
-  if (done !== undefined) return done !== ACKNOWLEDGED;
+  if (done !== undefined) return !isDoneWhenAcknowledged(workload);
   const options = builtInOptions(workload);
   return options === undefined || (convergenceMs !== undefined && options['consistency'] !== 'linearizable');
 }
 
 /** Returns undefined if the runner knows no read that shows whether a job is done. */
 export function probeOf(workload: Workload): WorkProbe | undefined {
-  if (workload.done !== undefined && workload.done !== ACKNOWLEDGED)
+  if (workload.done !== undefined && !isDoneWhenAcknowledged(workload))
     return byDone(workload.done, workload.name);
   return workload.name === 'counter' && builtInOptions(workload) !== undefined ? byCounter() : undefined;
 }

@@ -4,7 +4,7 @@ import type { Environment, EnvironmentOptions } from '../../environment/environm
 import type { Rule, RunStart } from '../../history/run-notes.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import type { ExtraWorkloadName, WorkloadName } from '../../workloads/workload-names.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 
 /** The former names of fields of an experiment. */
 interface OlderExperimentFields {
@@ -28,7 +28,7 @@ export interface Experiment extends OlderExperimentFields {
   readonly client?: Client;
   /** Makes a client that decides for itself which node to use, for `kv`, `register`, transactions and ordered keys. */
   readonly makeClient?: MakeClient;
-  readonly workload: WorkloadName | Workload;
+  readonly workload: WorkloadName | WorkloadDefinition;
   /**
    * Workloads that a few extra processes run. The client needs the method `call` for the workloads of ordered keys, and
    * `transact` for `list-append`, which is checked as strict serializable. Default: none.

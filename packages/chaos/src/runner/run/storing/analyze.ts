@@ -11,7 +11,7 @@ import { readTroubles, storeTroubles } from '../../history/troubles.ts';
 import { HistoryCheck } from '../../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../../verdict/results.ts';
 import { parseIsolation } from '../../workloads/options.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { finishCheck, storeResults, type RunRecords, type SystemChecks } from './check-and-report.ts';
 import { keepOtherResults, remarkOnOtherResults } from './earlier-results.ts';
 import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
@@ -20,7 +20,7 @@ import type { RunFolder } from './run-folder.ts';
 export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
   /** The workload of the run, if the test defined it. Its checkers may have changed since. */
-  readonly workload?: Workload | undefined;
+  readonly workload?: WorkloadDefinition | undefined;
   /** Judges a run of `list-append`, `rw-register` or `bank` at this isolation level instead of the run's own level. */
   readonly isolation?: IsolationLevelName | undefined;
 }

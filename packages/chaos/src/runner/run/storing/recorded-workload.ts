@@ -5,7 +5,7 @@ import type { ExperimentRecord } from '../../verdict/results.ts';
 import { builtInFinal, builtInOptions } from '../../workloads/built-in.ts';
 import { builtInWorkload } from '../../workloads/resolve-workload.ts';
 import { isolationWorkloadNames } from '../../workloads/workload-names.ts';
-import { defineWorkload, type Workload } from '../../workloads/workload.ts';
+import { defineWorkload, type Workload, type WorkloadDefinition } from '../../workloads/workload.ts';
 import { workloads } from '../../workloads/workloads.ts';
 
 type WorkloadFields = Pick<ExperimentRecord, 'model' | 'workloadOptions' | 'isOwnWorkload'>;
@@ -46,7 +46,7 @@ export function atIsolation(workload: Workload, isolation: IsolationLevel, sourc
 }
 
 /** The workload whose checkers judge a stored run. Throws `bad_arguments` unless it is built in or `given`. */
-export function workloadOfRecord(record: ExperimentRecord, given: Workload | undefined): Workload {
+export function workloadOfRecord(record: ExperimentRecord, given: WorkloadDefinition | undefined): Workload {
   const { workload: name, workloadOptions, isOwnWorkload, model } = record;
   if (given !== undefined) {
     const workload = defineWorkload(given);
