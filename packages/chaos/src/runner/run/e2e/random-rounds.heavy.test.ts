@@ -227,7 +227,7 @@ describe('a random round', () => {
         const status: typeof system.status = async (url, ...rest) => {
           finishStarts();
           if (starts.has(url.slice('scripted:'.length))) throw new Error('still starting');
-          return await (system.status as NonNullable<typeof system.status>)(url, ...rest);
+          return await system.status(url, ...rest);
         };
         cluster.system = { ...system, status };
         watch(cluster, finishStarts);

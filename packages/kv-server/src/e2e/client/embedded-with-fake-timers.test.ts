@@ -6,7 +6,7 @@ import { connect } from '@seaworthy/client';
 import { NodeFileSystem } from '@seaworthy/storage-fs';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { startServer } from './kv-server.ts';
+import { startServer } from '../../server/kv-server.ts';
 
 /** Makes each sync appear to take 10 ms longer, by letting the monotonic clock jump by that much. */
 function slowDownSyncs(): void {
