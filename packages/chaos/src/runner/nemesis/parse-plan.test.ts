@@ -108,6 +108,7 @@ describe('parseFaultPlan', () => {
     { kind: 'partition-one-way', target: TARGET },
     { kind: 'latency', on: 'all', shape: { delayMs: 50 } },
     { kind: 'partition-links', on: [{ from: 'n1', to: 'n2' }] },
+    { kind: 'clock-jump', target: TARGET, setting: { offsetMs: 4000, rate: 1 } },
   ])('accepts a hand-edited $kind action without its optional fields', (action) => {
     const plan = planWith(action);
     expect(parseFaultPlan('plan', plan)).toEqual(plan);
