@@ -1,6 +1,7 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
 # finds Jepsen's results again, upgrades from the last release and compares speed with it, and runs the chart in a real Kubernetes.
-# It also runs the nightly stage of .ci/run, a thorough chaos run, an hour of the leak test, the conformance test of the faults, and the installs with each supported Node.js and npm.
+# It also runs the nightly stage of .ci/run, a thorough chaos run, an hour of the leak test, the conformance test of the faults,
+# the benchmark `scaling` at its real sizes, and the installs with each supported Node.js and npm.
 # Each seed search prints the command that replays it.
 name: nightly
 on:
@@ -175,6 +176,19 @@ jobs:
       - run: npm ci
       - run: npx nx run tools:upgrade
       - run: npx nx run tools:bench check
+
+  scaling:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 24
+          cache: npm
+      - run: npm ci
+      # The rows of the four APIs. The limit for the rows named `job:` is an absolute time, which a shared runner cannot judge.
+      - run: 'npx nx run tools:bench scaling --only native: --only http: --only lines: --only etcd:'
 
   kubernetes:
     runs-on: ubuntu-24.04

@@ -34,7 +34,7 @@ await inDirectory(dir, async (directory) => {
 });
 
 const failed = results.filter(({ grows, holds }) => grows || holds);
-const limits = `have a ratio above ${MAX_RATIO}, or are jobs with a hold above ${MAX_HOLD_MS} ms`;
+const limits = `have a ratio above their limit (usually ${MAX_RATIO}), or are jobs with a hold above ${MAX_HOLD_MS} ms`;
 console.log(`\n${failed.length} of ${results.length} rows ${limits}`);
 for (const result of failed) console.log(tableLine(result));
 process.exitCode = failed.length > 0 ? 1 : 0;

@@ -17,7 +17,7 @@ const ROW_MS = 2500;
 export const TIMEOUT_MS = 180_000;
 
 /**
- * Measures a benchmark row, `{ name, run, per? }`, on the small and the large server. If the row's work naturally grows
+ * Measures a benchmark row, `{ name, run, per?, maxRatio? }`, on the small and the large server. If the row's work naturally grows
  * with one of the sizes, `per` names that size, and the ratio compares the cost per item.
  */
 export async function measure(row, servers) {
@@ -39,7 +39,7 @@ async function bestOfRounds(row, servers) {
       seconds[at] = Math.min(seconds[at], await cpuPerOperation(row, server, count));
     const [small, large] = servers.map(({ sizes }, at) => seconds[at] / (row.per ? sizes[row.per] : 1));
     const ratio = large / small;
-    const grows = ratio > MAX_RATIO;
+    const grows = ratio > (row.maxRatio ?? MAX_RATIO);
     if (round >= (grows ? MAX_ROUNDS : ROUNDS) || performance.now() > end)
       return { row, seconds, ratio, grows, holdsMs: await holdsOf(row, servers) };
   }

@@ -43,6 +43,9 @@ function counts(name, optionsOf) {
     http: (http, server) => http.get('/v1/kv', { ...query(server), count: true }),
     lines: (lines, server) => lines.call('count', query(server)),
     etcd: (etcd, server) => etcd.call('Range', { ...rangeRequest(query(server)), count_only: true }),
+    // A count adds up one cached number for each block of about 400 keys. With 2 million keys, that takes about as long
+    // as the rest of the request. A count that visited each key would have a ratio near 100.
+    maxRatio: 5,
     check: ({ count }, { sizes }) => count >= sizes.keys,
   });
 }
