@@ -6,7 +6,7 @@ import { until } from '@seaworthy/test-support';
 import { axeViolations, SCREENS } from '@seaworthy/test-support/browser';
 import { describeInBrowser } from '@seaworthy/test-support/describe-in-browser';
 import type { Locator, Page } from 'playwright-core';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 
 import { liveCommand } from '../../cli/live-command.ts';
 
@@ -30,6 +30,10 @@ describeInBrowser('the live page with faults', (browser) => {
     });
     page = await browser.open(url, { reducedMotion: 'reduce' });
   }, 60_000);
+
+  // Each view asks who the user is. A node that has just been restarted refuses that question until it has caught up.
+  // The page copes with the refusal, but Chromium logs it.
+  beforeEach(() => browser.allow(/status of 503 .*\/v1\/access\)$/));
 
   afterAll(async () => {
     end.abort();
