@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
+import { checkersOf } from '../checkers/checkers-of.ts';
+import type { CompletedOperation } from '../history/completed-operation.ts';
 import { defineWorkload, isDoneWhenAcknowledged, type WorkloadDefinition } from './workload.ts';
 
 const PLAIN: WorkloadDefinition = {
@@ -24,18 +26,28 @@ describe("`done: 'acknowledged'`", () => {
     expect(isDoneWhenAcknowledged(defineWorkload({ ...PLAIN, done }))).toBe(true);
   });
 
-  it('keeps the methods of a workload that is an instance of a class', () => {
+  it('keeps the methods and getters of a class working, also if they use private fields', () => {
     class Reads implements WorkloadDefinition {
-      readonly name = 'reads';
+      readonly #word = 'reads';
       readonly done = 'acknowledged';
       readonly generator = PLAIN.generator;
+
+      get name(): string {
+        return this.#word;
+      }
 
       checker(): string[] {
         return [];
       }
+
+      describe(): string {
+        return `one of the ${this.#word}`;
+      }
     }
     const workload = defineWorkload(new Reads());
     expect(isDoneWhenAcknowledged(workload)).toBe(true);
-    expect(workload).toBeInstanceOf(Reads);
+    expect(workload.name).toBe('reads');
+    expect(workload.describe?.({} as CompletedOperation)).toBe('one of the reads');
+    expect(checkersOf(workload).map(({ name }) => name)).toEqual(['reads']);
   });
 });

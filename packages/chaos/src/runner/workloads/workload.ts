@@ -186,8 +186,23 @@ export function defineWorkload(workload: WorkloadDefinition): Workload {
   parseDefinition('workload', schema, workload);
   if (workload.done !== 'acknowledged') return workload as Workload;
   const done = { ask: () => undefined, when: () => true, [ACKNOWLEDGED]: true };
-  // The copy keeps the prototype, because the workload may be an instance of a class.
-  return Object.assign(Object.create(Object.getPrototypeOf(workload) as object) as object, workload, {
-    done,
-  });
+  return { ...workload, ...inheritedFields(workload), done };
+}
+
+/**
+ * The fields that an instance of a class inherits, and that spreading it therefore omits. Getters and methods run on the
+ * instance itself, because they may use its private fields.
+ */
+function inheritedFields(workload: WorkloadDefinition): Partial<Workload> {
+  const fields = Object.keys(schema.shape) as (keyof WorkloadDefinition)[];
+  return Object.fromEntries(
+    fields
+      .filter((field) => field in workload && !Object.hasOwn(workload, field))
+      .map((field) => {
+        const value: unknown = workload[field];
+        if (typeof value !== 'function') return [field, value];
+        // The results name a checker after its function, and `bind` would change that name.
+        return [field, Object.defineProperty(value.bind(workload), 'name', { value: value.name })];
+      }),
+  );
 }
