@@ -130,7 +130,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: seaworthy }
       containers:
         - name: seaworthy
-          image: "seaworthy-server:0.5.0"
+          image: "seaworthy-server:0.6.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
