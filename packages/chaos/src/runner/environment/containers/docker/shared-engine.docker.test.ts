@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { programArgs } from '@seaworthy/test-support';
+import { programArgs, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { docker, dockerQuietly, lines } from './docker-cli.ts';
@@ -70,9 +70,10 @@ describe.skipIf(process.env['SEAWORTHY_TEST_DOCKER'] !== '1')(
       const live = await docker(['volume', 'create', ...labelFlags(id)]);
       const [volume = '', tag = ''] = (await run(...RUNNER, 'leave', id, image)).split(' ');
       await removeLeftovers();
-      expect(await exists('volume', volume)).toBe(false);
-      expect(await exists('network', `seaworthy-${id}`)).toBe(false);
-      expect(await exists('image', tag)).toBe(false);
+      // The runner of another test may be removing the same leftovers, and this call does not wait for that runner.
+      await until('the removal of the volume', async () => !(await exists('volume', volume)));
+      await until('the removal of the network', async () => !(await exists('network', `seaworthy-${id}`)));
+      await until('the removal of the tag', async () => !(await exists('image', tag)));
       expect(await exists('volume', live)).toBe(true);
       expect(await exists('image', image)).toBe(true);
       await releaseImage(image);
