@@ -63,7 +63,7 @@ const generalRunner = {
   files: ['packages/chaos/src/{runner,util}/**/*.ts'],
   ignores: TESTS,
   rules: {
-    ...boundaries('chaos', ['core', 'porcupine']),
+    ...boundaries('chaos', ['core', 'porcupine', 'client/internal']),
     'no-restricted-syntax': [
       'error',
       ...['Literal[value=NAME]', 'Identifier[name=NAME]', 'TemplateElement[value.raw=NAME]'].map(
@@ -275,7 +275,7 @@ export default tseslint.config(
           patterns: [
             {
               regex:
-                '^(?!\\.\\.?/|@seaworthy/(core|client/wire|replica/internal)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|admission)/',
+                '^(?!\\.\\.?/|@seaworthy/(core(/internal)?|client/wire|replica/internal)$|zod$)|^(\\.\\./)+(commands|config|server|api|health|service|admission)/',
               message: `${PURE}; the state machine imports only itself and what its entries look like`,
             },
           ],

@@ -8,7 +8,15 @@ export const MAY_IMPORT = {
   'storage-fs': ['core'],
   client: [],
   replica: ['core', 'transport-ws', 'storage-fs'],
-  'kv-server': ['core', 'transport-ws', 'storage-fs', 'replica', 'client/wire', 'client/backup'],
+  'kv-server': [
+    'core',
+    'transport-ws',
+    'storage-fs',
+    'replica',
+    'client/wire',
+    'client/backup',
+    'client/internal',
+  ],
   chaos: ['core', 'transport-ws', 'storage-fs', 'replica', 'client', 'kv-server', 'porcupine'],
 };
 
@@ -26,7 +34,7 @@ export const TESTING_MAY_IMPORT = {
 /** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
 export const LAYERS = {
   'kv-server': [
-    ['cli.ts', 'index.ts', 'test-cluster'],
+    ['cli.ts', 'index.ts', 'internal.ts', 'test-cluster'],
     'deprecated.ts',
     'commands',
     'config',
@@ -58,7 +66,7 @@ export const LAYERS = {
     ['util', 'errors.ts'],
   ],
   client: [
-    'cli.ts',
+    ['cli.ts', 'internal.ts'],
     'cli',
     'bench',
     'index.ts',

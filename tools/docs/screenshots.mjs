@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
-import { livePage } from '@seaworthy/kv-server';
+import { livePage } from '@seaworthy/kv-server/internal';
 import { axeViolations, SCREENS, TestBrowser } from '@seaworthy/test-support/browser';
 
 import { bundleParts } from '../build/bundle-page.mjs';

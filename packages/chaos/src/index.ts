@@ -35,13 +35,12 @@ export {
 } from './runner/run/shrink/shrink-faults.ts';
 export { analyzeRun } from './seaworthy/system/analyze-run.ts';
 export type { AnalyzeOptions } from './runner/run/storing/analyze.ts';
-export { defaultStore, listRuns, RUN_FILES, RunFolder } from './runner/run/storing/run-folder.ts';
-export { EXIT, exitCodeOf } from './runner/run/exit-codes.ts';
+export type { RunFolder } from './runner/run/storing/run-folder.ts';
+export { exitCodeOf } from './runner/run/exit-codes.ts';
 export { repeatTest, type RepeatOptions, type RepeatOutcome } from './runner/run/repeat-test.ts';
 export type { FinishedRun } from './runner/report/finished-run.ts';
 export { renderJunit } from './runner/report/junit.ts';
 export { renderMarkdown } from './runner/report/markdown.ts';
-export { summarize } from './runner/run/output/summary.ts';
 export type { Output } from './runner/run/output/progress.ts';
 
 export type {
@@ -61,11 +60,7 @@ export type {
   NodePool,
   ProcessCount,
 } from './runner/environment/environment.ts';
-export {
-  chooseEnvironment,
-  ENVIRONMENT_CHOICES,
-  type EnvironmentChoice,
-} from './runner/environment/choose-environment.ts';
+export { chooseEnvironment, type EnvironmentChoice } from './runner/environment/choose-environment.ts';
 export type {
   ClusterMember,
   ContainerImage,
@@ -77,12 +72,9 @@ export type {
   StateDigest,
   SystemUnderTest,
 } from './runner/environment/system.ts';
-export { seaworthyServer, type SeaworthyServerOptions } from './seaworthy/system/server.ts';
-export { httpStatus } from './seaworthy/system/status.ts';
-export { naiveSystem } from './seaworthy/naive/naive-system.ts';
 
 export { plannedNemesis, type PlannedNemesisOptions } from './runner/compat/planned-nemesis.ts';
-export { FAULT_GROUPS, FAULT_KINDS, type FaultKind } from './runner/nemesis/faults/kinds.ts';
+export { FAULT_KINDS, type FaultKind } from './runner/nemesis/faults/kinds.ts';
 export {
   planFaults,
   type FaultAction,
@@ -103,10 +95,6 @@ export type {
   TestClient,
   TransactionCompletion,
 } from './runner/clients/client.ts';
-export { HttpClient } from './seaworthy/system/http-client.ts';
-export { LibraryClient } from './seaworthy/system/library-client.ts';
-export { SeaworthyClient } from './seaworthy/system/seaworthy-client.ts';
-export { WORKLOAD_NAMES } from './runner/workloads/workload-names.ts';
 export type { TransactionShape } from './runner/generators/transaction-generator.ts';
 export type { IsolationFindings, ReportedResult, ReportedViolation } from './runner/checkers/checker.ts';
 
@@ -129,14 +117,13 @@ export type {
   WatchedKeys,
 } from './runner/history/keys.ts';
 export type { KeysPlan, KeysRange } from './runner/history/transaction.ts';
-export { parseHistory, readHistoryFile } from './runner/history/reader.ts';
+export { parseHistory } from './runner/history/reader.ts';
 export {
   fileSink,
   Recorder,
   type AnyInvocation,
   type Completion,
   type HistorySink,
-  type Invocation,
   type MonotonicNanoseconds,
 } from './runner/history/recorder.ts';
 
@@ -145,10 +132,8 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './runner/verdict/linearizability.ts';
-export { checkKeys, type KeysCheckInput } from './seaworthy/ordered-keys/checker/check-keys.ts';
 export type { KeysCheck, KeysResults, KeysViolation } from './runner/verdict/keys-results.ts';
-export { checkInvariants } from './seaworthy/system/raft-log/invariants.ts';
-export { parseNodeLog, type NodeLog, type RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
+export type { NodeLog, RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
 export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';
 export type { RunRequirements } from './runner/verdict/efficacy.ts';
 export type {
@@ -164,35 +149,17 @@ export type {
   Results,
   Verdict,
 } from './runner/verdict/results.ts';
-export { renderReport, type ReportInput } from './runner/report/render-report.ts';
 
-export {
-  runSeeds,
-  type RunSeedsOptions,
-  type SeedsProgress,
-  type SeedsResults,
-  type FailureReport,
-} from './seaworthy/simulation/run-seeds.ts';
-export { parseSeeds, type SeedRange } from './simulator/engine/seed-range.ts';
-export type { SeedNote } from './seaworthy/simulation/tally.ts';
-export type { StoredFailure } from './seaworthy/simulation/failure-folder.ts';
 export {
   shrink,
   type ShrinkOptions,
   type ShrinkResult,
   type TryPlan,
 } from './seaworthy/simulation/shrink.ts';
-export { readPlan } from './seaworthy/simulation/plan-schema.ts';
-export { choosePlan } from './seaworthy/simulation/choose-plan.ts';
 export { simulate, type SimulateOptions } from './seaworthy/simulation/simulate.ts';
 export { SimulationError, type SimulationProperty } from './simulator/machine/simulation-error.ts';
 export type { SimulatedClient, SimulationOptions, SimulationSummary } from './simulator/machine/types.ts';
-export { ViolationError, type InvariantChecker } from './simulator/engine/world/world.ts';
-export {
-  SAFETY_PROPERTIES,
-  SafetyChecker,
-  type SafetyProperty,
-} from './simulator/engine/safety/safety-checker.ts';
+export type { InvariantChecker } from './simulator/engine/world/world.ts';
 export type {
   Fault as SimulatedFault,
   LinkQuality,

@@ -18,22 +18,13 @@ export type {
   ReadOutcome,
   StepWatch,
 } from './node/types.ts';
-export { keptBytes, owned } from './owned-bytes.ts';
 export type * from './ports/index.ts';
-export {
-  configuration,
-  decodeConfiguration,
-  encodeConfiguration,
-  whyNoConfiguration,
-} from './raft/configuration.ts';
 export type { Effect, IgnoredReason } from './raft/effect.ts';
 export type { Input } from './raft/input.ts';
 export type { MembershipChange } from './raft/membership-change.ts';
 export type * from './raft/message.ts';
 export type { PeerView, RaftView } from './raft/view.ts';
 export {
-  isNodeId,
-  isSnapshotId,
   logIndex,
   nodeId,
   term,
@@ -52,10 +43,6 @@ export {
   type Term,
   type TermRun,
 } from './raft/types.ts';
-export { TermRuns } from './raft/term-runs.ts';
 export { InvariantError } from './raft/invariant.ts';
-export { stillLost } from './raft/lost-entries.ts';
 export { systemClock } from './system/clock.ts';
 export { systemRandom } from './system/random.ts';
-export { SeededRandom } from './system/seeded-random.ts';
-export { warningListener } from './system/warnings.ts';

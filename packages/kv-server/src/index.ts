@@ -11,28 +11,12 @@ export type { Operations } from './api/http/operations-routes.ts';
 export type { Check, ServerStatus } from './health/status.ts';
 export type { ClientSocket, ClientSocketHandlers } from './api/native/client-socket.ts';
 export { NativeApi, type NativeApiOptions, type ProtocolViolation } from './api/native/native-api.ts';
-export {
-  ClientListener,
-  listenForClients,
-  type ClientApis,
-  type ClientListenerOptions,
-} from './api/listener/client-listener.ts';
-export {
-  LiveFeed,
-  type CutLink,
-  type Faults,
-  type LiveFeedOptions,
-  type LiveLine,
-  type Viewer,
-} from './api/live/live-feed.ts';
-export { LiveSockets } from './api/live/live-sockets.ts';
-export { livePage, type PageParts } from './api/live/live-page.ts';
+export type { ClientApis } from './api/listener/client-listener.ts';
+export type { LiveFeed, CutLink, Faults, LiveFeedOptions, Viewer } from './api/live/live-feed.ts';
 export type { NodeProbe, NodeReport } from './health/node-report.ts';
 export type { SeenEvent } from './health/event-ring.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from '@seaworthy/replica/internal';
-export { recoverBest } from './commands/recover/recover-best.ts';
-export { writeSuccessor } from './commands/restore/write-successor.ts';
-export { KvServer, startServer } from './server/kv-server.ts';
+export { type KvServer, startServer } from './server/kv-server.ts';
 export type { KvServerOptions } from './server/server-options.ts';
 export type { OpenStorage } from '@seaworthy/replica/internal';
 export type { Warning } from '@seaworthy/replica/internal';
@@ -47,8 +31,7 @@ export type { RateLimits } from './admission/rate-limiter.ts';
 export type { FindUrl } from './service/refusals.ts';
 export { KvStateMachine } from './machine/kv-state-machine.ts';
 export type { StateLayout } from './machine/state-layout.ts';
-export { DEFAULT_SETTINGS, INITIAL_SETTINGS, type Settings } from './machine/entries/settings.ts';
+export type { Settings } from './machine/entries/settings.ts';
 export { SnapshotError } from './machine/snapshot/snapshot-records.ts';
-export { VERSION } from './version.ts';
 
 export * from './deprecated.ts';

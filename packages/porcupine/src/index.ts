@@ -35,7 +35,7 @@ export type { Operation } from './operation.ts';
 export { kv } from './models/register/kv.ts';
 export { register } from './models/register/register.ts';
 export { casRegister } from './models/register/cas-register.ts';
-export { expectSameKind, mayStartAnywhere, parseValue, startingAt } from './models/register/starting-at.ts';
+export { startingAt } from './models/register/starting-at.ts';
 export { counter } from './models/counter/model.ts';
 export type { CounterInput, CounterOutput } from './models/counter/operations.ts';
 export { set } from './models/set/model.ts';
@@ -50,21 +50,16 @@ export type { MutexInput, MutexOutput } from './models/mutex/operations.ts';
 export { listAppend } from './models/list-append/model.ts';
 export type { ListInput, ListOutput } from './models/list-append/operations.ts';
 export type { Chain } from './models/chain.ts';
-export { builtInModels } from './models/built-in.ts';
-export type { BuiltInModel } from './models/built-in.ts';
 export type { CellModel } from './models/register/register.ts';
 export type { CellInput, CellKey, CellOutput, CellState, RefusedCas, Value } from './values/cell.ts';
 
-export { HistoryReader, parseHistory, readHistory } from './history/history.ts';
+export { parseHistory, readHistory } from './history/history.ts';
 export { readHistoryStream } from './history/bytes.ts';
 export type { History, HistoryCodec, ReadOptions } from './history/history.ts';
 export type { TextOptions } from './history/event-reader.ts';
-export { EVENT_ORDERS } from './history/clock-order.ts';
 export type { EventOrder } from './history/clock-order.ts';
-export { NIL_MEANINGS } from './history/pairing.ts';
 export type { NilMeaning } from './history/pairing.ts';
 export type { EventType, HistoryEvent } from './history/event.ts';
-export { HISTORY_FORMATS } from './history/format.ts';
 export type { HistoryFormat } from './history/format.ts';
 export { HistoryTextError } from './history/place.ts';
 export type { Place } from './history/place.ts';
@@ -77,7 +72,6 @@ export {
 export { checkIsolation } from './isolation/check-isolation.ts';
 export { TransactionRecorder } from './isolation/read/transaction-recorder.ts';
 export type { TransactionOptions } from './isolation/read/transaction-recorder.ts';
-export { impliesLevel, ISOLATION_LEVELS, parseIsolationLevel } from './isolation/levels.ts';
 export type { IsolationLevel, IsolationLevelName } from './isolation/levels.ts';
 export type {
   Anomaly,
@@ -89,34 +83,19 @@ export type {
   LevelStatus,
   TestMistake,
 } from './isolation/result.ts';
-export { TRANSACTION_MODELS } from './isolation/transaction.ts';
 export type { Scalar, Step, Transaction, TransactionModel } from './isolation/transaction.ts';
 export type { TransactionHistory } from './isolation/transaction-history.ts';
 
 export { checkBank, checkBankStream } from './invariants/check-bank.ts';
 export type { BankOptions } from './invariants/check-bank.ts';
-export { findBankFault } from './invariants/find-bank-fault.ts';
 export { checkLongFork } from './invariants/check-long-fork.ts';
 export type { InvariantResult, InvariantViolation } from './invariants/invariant-result.ts';
 
 export { ArgumentError, HistoryError, ModelError, PorcupineError } from './errors.ts';
 export type { HistoryErrorCode } from './errors.ts';
 
-export { runCheckCommand } from './check-command.ts';
-export { chooseTransactionCheck, MODEL_NAMES } from './transaction-command/choose-check.ts';
-export type { ModelFlags } from './transaction-command/choose-check.ts';
-export { readEventStream } from './history/event-reader.ts';
-export {
-  readOrStop,
-  reportFullHeap,
-  runTransactionCommand,
-} from './transaction-command/transaction-command.ts';
-export { adviseOn, requireSuccess } from './advice.ts';
-export type { AdviceOptions } from './advice.ts';
-
 export { renderIsolationPicture, renderPicture } from './picture/render.ts';
 export type { IsolationPictureOptions } from './picture/encode-isolation.ts';
-export { pictureTime } from './picture/encode.ts';
 export type { PictureOptions, PictureSource } from './picture/encode.ts';
 export type { Annotation } from './picture/annotations.ts';
 

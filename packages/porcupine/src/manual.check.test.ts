@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 
 import { HISTORY_FORMATS } from './history/format.ts';
 import * as library from './index.ts';
-import type { BuiltInModel } from './models/built-in.ts';
+import { builtInModels, type BuiltInModel } from './models/built-in.ts';
 
 /** Returns the operations that a model accepts, taken from the list in its error about an unknown operation. */
 function operationsOf(model: BuiltInModel): string[] {
@@ -24,10 +24,10 @@ describe('the manual', () => {
   });
 
   it('lists the models', () => {
-    expect(models.section('Built-in models').names()).toEqual([...library.builtInModels.keys()].sort());
+    expect(models.section('Built-in models').names()).toEqual([...builtInModels.keys()].sort());
   });
 
-  it.each([...library.builtInModels])('gives the export and the operations of %s', (name, model) => {
+  it.each([...builtInModels])('gives the export and the operations of %s', (name, model) => {
     const rows = models.section('Built-in models').rows();
     const [, exported = '', operations = ''] = rows.find(([first]) => first === `\`${name}\``) ?? [];
     expect(Reflect.get(library, codeSpans(exported).join())).toBe(model);
@@ -35,7 +35,7 @@ describe('the manual', () => {
   });
 
   it('lists the models that have a fast path', () => {
-    const fast = [...library.builtInModels.values()].filter(({ fastPaths = [] }) => fastPaths.length > 0);
+    const fast = [...builtInModels.values()].filter(({ fastPaths = [] }) => fastPaths.length > 0);
     expect(models.section('Fast paths').names()).toEqual(fast.map(({ name }) => name).sort());
   });
 });

@@ -1,4 +1,4 @@
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';

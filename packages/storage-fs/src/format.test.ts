@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
-import { configuration, nodeId } from '@seaworthy/core';
+import { nodeId } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { entry, hardState, position } from './testing/log-model.test.support.ts';

@@ -1,6 +1,6 @@
 import { crc32 } from 'node:zlib';
 
-import { isNodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { StorageError, unknownFormat } from './errors.ts';
 import type { FileSystem } from './file-system/file-system.ts';

@@ -1,6 +1,7 @@
 import { Readable } from 'node:stream';
 
-import { configuration, logIndex, nodeId, term } from '@seaworthy/core';
+import { logIndex, nodeId, term } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { expect, it } from 'vitest';
 
 import { openStorage } from './storage.ts';

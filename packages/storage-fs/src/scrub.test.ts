@@ -1,4 +1,4 @@
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import type { StorageError } from './errors.ts';

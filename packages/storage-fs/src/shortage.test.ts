@@ -1,4 +1,4 @@
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';

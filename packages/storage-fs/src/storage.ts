@@ -1,15 +1,14 @@
 import { resolve } from 'node:path';
 
 import {
-  isNodeId,
   systemClock,
   systemRandom,
-  warningListener,
   type Clock,
   type LogStore,
   type Random,
   type SnapshotStore,
 } from '@seaworthy/core';
+import { isNodeId, warningListener } from '@seaworthy/core/internal';
 
 import { DataDirectory } from './data-directory.ts';
 import { StorageError } from './errors.ts';

@@ -1,4 +1,4 @@
-import { warningListener } from '@seaworthy/core';
+import { warningListener } from '@seaworthy/core/internal';
 
 /**
  * A condition that an operator should know about, although the store keeps working.

@@ -3,10 +3,8 @@
  *
  * @packageDocumentation
  */
-export { formatAddress, isAddress, parseAddress, type HostAndPort } from './address.ts';
-export { decodeMessage, encodedMessageSize, encodeMessage, MESSAGE_VERSION } from './codec/message.ts';
-export { PROTOCOL_VERSION } from './codec/frame.ts';
-export { acceptPlainToo, type TransportTls } from './connection/tls.ts';
+export { formatAddress, type HostAndPort } from './address.ts';
+export type { TransportTls } from './connection/tls.ts';
 export type { Objection } from './deprecated.ts';
 export { TransportError, type TransportErrorCode } from './errors.ts';
 export type { PeerHooks, PeerRejection } from './hooks.ts';

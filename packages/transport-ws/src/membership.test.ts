@@ -1,5 +1,4 @@
 import {
-  configuration,
   logIndex,
   nodeId,
   systemRandom,
@@ -8,6 +7,7 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';

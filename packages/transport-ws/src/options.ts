@@ -1,4 +1,5 @@
-import { isNodeId, type Clock, type NodeId, type PeerFacts, type Random } from '@seaworthy/core';
+import type { Clock, NodeId, PeerFacts, Random } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { parseAddress, type HostAndPort } from './address.ts';
 import type { Identity } from './connection/handshake.ts';

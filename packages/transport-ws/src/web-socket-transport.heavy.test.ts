@@ -1,7 +1,6 @@
 import { connect } from 'node:net';
 
 import {
-  configuration,
   logIndex,
   nodeId,
   systemClock,
@@ -12,6 +11,7 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 

@@ -1,14 +1,13 @@
-import {
-  isNodeId,
-  warningListener,
-  type Message,
-  type NodeId,
-  type PeerFacts,
-  type ReadSnapshot,
-  type SnapshotOffer,
-  type Transport,
-  type TransportHandler,
+import type {
+  Message,
+  NodeId,
+  PeerFacts,
+  ReadSnapshot,
+  SnapshotOffer,
+  Transport,
+  TransportHandler,
 } from '@seaworthy/core';
+import { isNodeId, warningListener } from '@seaworthy/core/internal';
 
 import { isAddress, parseAddress, type HostAndPort } from './address.ts';
 import { admit, type Admission } from './connection/admission.ts';

@@ -11,10 +11,11 @@ import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { parsePlan, parseShape } from '@seaworthy/client/bench';
 import { round, sum } from '@seaworthy/test-support';
 import { inDirectory } from '@seaworthy/test-support/servers';
 
+import { parsePlan } from '../../../packages/client/dist/bench/plan.js';
+import { parseShape } from '../../../packages/client/dist/bench/shape.js';
 import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { Loader } from '../load/loader.mjs';
 import { now } from '../load/timeline.mjs';

@@ -10,14 +10,12 @@ export interface Export {
   readonly name: string;
   /** False for a type, which does not exist at run time. */
   readonly isValue: boolean;
-  /** The JSDoc tag, if any, that tells users not to rely on the export. */
-  readonly tag: 'deprecated' | 'internal' | undefined;
 }
 
 export const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
 /** The source files of the entry points of a package, by their specifiers. */
-export function entryPointsOf(name: string): Map<string, string> {
+function entryPointsOf(name: string): Map<string, string> {
   const { exports } = JSON.parse(readFileSync(join(PACKAGES, name, 'package.json'), 'utf8')) as {
     exports: Record<string, string | Record<string, string>>;
   };
@@ -30,8 +28,13 @@ export function entryPointsOf(name: string): Map<string, string> {
   return entryPoints;
 }
 
+/** The entry points for users. The others serve Seaworthy's own packages, and promise nothing. */
+export function publicEntryPointsOf(name: string): Map<string, string> {
+  return new Map([...entryPointsOf(name)].filter(([, file]) => !isInternal(file)));
+}
+
 /** Whether the opening comment of an entry point marks all of it as internal. */
-export function isInternal(entryPoint: string): boolean {
+function isInternal(entryPoint: string): boolean {
   const [comment = ''] = readFileSync(entryPoint, 'utf8').split('*/');
   return comment.includes('@packageDocumentation') && comment.includes('@internal');
 }
@@ -45,9 +48,8 @@ export function readExports(file: string): readonly Export[] {
   const { statements } = ts.createSourceFile(file, readFileSync(file, 'utf8'), ts.ScriptTarget.Latest, true);
   const byName = new Map<string, Export>();
   // A name may be declared several times: as a value and as a type, or with overloads.
-  for (const { name, isValue, tag } of statements.flatMap((statement) => exportsOf(statement, file))) {
-    const earlier = byName.get(name);
-    byName.set(name, { name, isValue: isValue || earlier?.isValue === true, tag: earlier?.tag ?? tag });
+  for (const { name, isValue } of statements.flatMap((statement) => exportsOf(statement, file))) {
+    byName.set(name, { name, isValue: isValue || byName.get(name)?.isValue === true });
   }
   const sorted = [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
   exportsByFile.set(file, sorted);
@@ -62,28 +64,19 @@ function exportsOf(statement: ts.Statement, file: string): readonly Export[] {
   const declarations = ts.isVariableStatement(statement)
     ? statement.declarationList.declarations
     : [statement as ts.DeclarationStatement];
-  return declarations.map(({ name }) => ({
-    name: name?.getText() ?? 'default',
-    isValue,
-    tag: tagOf(statement),
-  }));
+  return declarations.map(({ name }) => ({ name: name?.getText() ?? 'default', isValue }));
 }
 
 function reExportsOf(statement: ts.ExportDeclaration, file: string): readonly Export[] {
   const { exportClause, moduleSpecifier, isTypeOnly } = statement;
-  const originals = moduleSpecifier === undefined ? [] : readExports(resolve(moduleSpecifier, file));
-  const tag = tagOf(statement);
-  if (exportClause === undefined)
-    return originals.map((each) => ({ ...each, isValue: each.isValue && !isTypeOnly, tag: tag ?? each.tag }));
-  if (ts.isNamespaceExport(exportClause))
-    return [{ name: exportClause.name.text, isValue: !isTypeOnly, tag }];
+  if (exportClause === undefined) {
+    const originals = moduleSpecifier === undefined ? [] : readExports(resolve(moduleSpecifier, file));
+    return originals.map(({ name, isValue }) => ({ name, isValue: isValue && !isTypeOnly }));
+  }
+  if (ts.isNamespaceExport(exportClause)) return [{ name: exportClause.name.text, isValue: !isTypeOnly }];
   return exportClause.elements.map((element) => ({
     name: element.name.text,
     isValue: !isTypeOnly && !element.isTypeOnly,
-    tag:
-      tagOf(element) ??
-      tag ??
-      originals.find(({ name }) => name === (element.propertyName ?? element.name).text)?.tag,
   }));
 }
 
@@ -93,13 +86,4 @@ function resolve(literal: ts.Expression, importer: string): string {
   const file = entryPointsOf(specifier.split('/')[1] ?? '').get(specifier);
   if (file === undefined) throw new Error(`${importer} exports from ${specifier}, which is no entry point`);
   return file;
-}
-
-function tagOf(node: ts.Node): Export['tag'] {
-  // The opening comment of an entry point is not about its first export.
-  const comments = node
-    .getFullText()
-    .slice(0, node.getLeadingTriviaWidth())
-    .replace(/^[^]*@packageDocumentation/, '');
-  return (['deprecated', 'internal'] as const).find((tag) => new RegExp(`\\* @${tag}\\b`).test(comments));
 }

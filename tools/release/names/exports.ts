@@ -3,14 +3,14 @@ import { join } from 'node:path';
 
 import ts from 'typescript';
 
-import { entryPointsOf, PACKAGES, readExports } from '../../checks/exports/read-exports.ts';
+import { publicEntryPointsOf, PACKAGES, readExports } from '../../checks/exports/read-exports.ts';
 import type { Names } from './name-list.ts';
 
 /** The entry points and programs of each package, and each export with its members. */
 export function exportedNames(): Names {
   const packages = readdirSync(PACKAGES);
   const names = new Map(['..', ...packages].map(manifestNames));
-  const entryPoints = packages.flatMap((name) => [...entryPointsOf(name)]);
+  const entryPoints = packages.flatMap((name) => [...publicEntryPointsOf(name)]);
   // Inherited and mapped members need the type checker, which reads the built declarations much faster than the sources.
   const program = ts.createProgram(
     entryPoints.map(([, source]) => declarationsOf(source)),

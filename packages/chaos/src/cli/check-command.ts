@@ -1,4 +1,4 @@
-import { MODEL_NAMES, reportFullHeap } from '@seaworthy/porcupine';
+import { MODEL_NAMES, reportFullHeap } from '@seaworthy/porcupine/internal';
 
 import { exitCodeOf } from '../runner/run/exit-codes.ts';
 import { checkForeignHistory } from './check/check-foreign-history.ts';

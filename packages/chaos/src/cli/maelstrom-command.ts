@@ -1,4 +1,4 @@
-import { impliesLevel, ISOLATION_LEVELS } from '@seaworthy/porcupine';
+import { impliesLevel, ISOLATION_LEVELS } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../errors.ts';

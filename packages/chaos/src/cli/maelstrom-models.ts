@@ -1,5 +1,6 @@
 // Maelstrom takes the names of all of Elle's consistency models, and the runner checks only some of them.
-import { ISOLATION_LEVELS, type IsolationLevel } from '@seaworthy/porcupine';
+import type { IsolationLevel } from '@seaworthy/porcupine';
+import { ISOLATION_LEVELS } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../errors.ts';
 import { isolationLevel } from '../runner/workloads/options.ts';

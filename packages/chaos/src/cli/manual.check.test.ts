@@ -1,7 +1,9 @@
 import { ManualPage } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { EXIT, RUN_FILES, WORKLOAD_NAMES } from '../index.ts';
+import { EXIT } from '../runner/run/exit-codes.ts';
+import { RUN_FILES } from '../runner/run/storing/run-folder.ts';
+import { WORKLOAD_NAMES } from '../runner/workloads/workload-names.ts';
 import { NEMESIS_NAMES } from '../runner/nemesis/faults/index.ts';
 
 describe('the manual', () => {

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 
-import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine';
+import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine/internal';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
 import { ChaosError, messageOf, printable } from '../errors.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../errors.ts';
 import { EtcdClient } from '../runner/clients/etcd-client.ts';

@@ -18,7 +18,6 @@ export {
   defineSystem,
   type RoleDefinition,
   type SetUpActions,
-  type SystemDefinition,
   type SystemDescription,
   type SystemNode,
   type SystemStatus,

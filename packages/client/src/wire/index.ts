@@ -1,7 +1,8 @@
 /**
- * The messages of the native protocol, with their encoders and decoders. Names marked as internal
- * are exported for Seaworthy's own packages and may change in any release.
+ * The messages of the native protocol, with their encoders and decoders. They are exported for Seaworthy's own
+ * packages, and may change in any release.
  *
+ * @internal
  * @packageDocumentation
  */
 export { authorizationIn, authorizationProtocol } from './authorization-protocol.ts';

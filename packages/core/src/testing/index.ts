@@ -5,17 +5,14 @@
  *
  * @packageDocumentation
  */
-export { describeEffect, describeEntry, describeMessage } from './describe.ts';
 export { Invariants } from './invariants.ts';
 export { MemoryHub, type HubTransportOptions } from './memory-hub.ts';
 export { MemoryLogStore } from './memory-log-store.ts';
 export { MemorySnapshotStore } from './memory-snapshot-store.ts';
 export { ScriptedCluster, type Envelope, type ScriptedClusterOptions } from './scripted-cluster.ts';
-export { ScriptedNode, type ConfirmedRead } from './scripted-node.ts';
+export type { ScriptedNode, ConfirmedRead } from './scripted-node.ts';
 export { SeededRandom } from '../system/seeded-random.ts';
-export { StepModel, type StepModelOptions } from './step-model/index.ts';
-export { decides } from './step-model/step.ts';
-export { settlePromises, VirtualClock } from './virtual-clock.ts';
+export { VirtualClock } from './virtual-clock.ts';
 export {
   logStoreConformance,
   logStoreFaultConformance,

@@ -1,4 +1,5 @@
-import { describeInspection, inspectStorage, StorageError } from '@seaworthy/storage-fs';
+import { StorageError } from '@seaworthy/storage-fs';
+import { describeInspection, inspectStorage } from '@seaworthy/storage-fs/internal';
 
 import { otherProgramIn } from '../server/directory-kind.ts';
 import { EXIT, exitCodeOf } from './exit-codes.ts';

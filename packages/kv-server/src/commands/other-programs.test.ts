@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 
-import { configuration, logIndex, nodeId, term } from '@seaworthy/core';
+import { logIndex, nodeId, term } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { startReplica, type JsonStateMachine, type Replica } from '@seaworthy/replica';
 import { openStorage } from '@seaworthy/storage-fs';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';

@@ -1,4 +1,5 @@
-import { isNodeId, type NodeId } from '@seaworthy/core';
+import type { NodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 import { type Address, formatAddress, parseAddress } from '@seaworthy/replica/internal';
 import { z } from 'zod';
 

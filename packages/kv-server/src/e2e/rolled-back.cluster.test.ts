@@ -1,5 +1,5 @@
 import { decodeRecord } from '@seaworthy/replica/internal';
-import { NodeFileSystem, sampleStorage } from '@seaworthy/storage-fs';
+import { NodeFileSystem, sampleStorage } from '@seaworthy/storage-fs/internal';
 import { isFullSweep } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 

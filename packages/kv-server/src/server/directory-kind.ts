@@ -1,12 +1,7 @@
 import { CommandReader } from '@seaworthy/client/wire';
 import { CLUSTER_ID_PREFIX, decodeRecord } from '@seaworthy/replica/internal';
-import {
-  NodeFileSystem,
-  sampleStorage,
-  StorageError,
-  type FileSystem,
-  type StorageSample,
-} from '@seaworthy/storage-fs';
+import { StorageError, type FileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem, sampleStorage, type StorageSample } from '@seaworthy/storage-fs/internal';
 
 import { boundsOf, isBatch } from '../machine/entries/batch.ts';
 import { levelIn } from '../machine/entries/level.ts';

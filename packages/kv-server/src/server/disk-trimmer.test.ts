@@ -1,6 +1,7 @@
 import { readdirSync } from 'node:fs';
 
-import { settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 

@@ -1,4 +1,5 @@
-import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 import { expect, it } from 'vitest';
 

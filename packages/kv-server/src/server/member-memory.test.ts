@@ -1,4 +1,5 @@
-import { configuration, nodeId, type NodeStatus } from '@seaworthy/core';
+import { nodeId, type NodeStatus } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { settingsWithin, stateMemoryOf } from '../admission/memory-budget.ts';

@@ -1,5 +1,6 @@
 import { nodeId } from '@seaworthy/core';
-import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { MemoryNetwork, type MemoryTransport } from '@seaworthy/transport-ws/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
 

@@ -1,6 +1,7 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
 import type { ErrorCode, ErrorReply, Limits, Operation, Reply } from '@seaworthy/client/wire';
-import { owned, type NodeId, type RaftError, type Role } from '@seaworthy/core';
+import type { NodeId, RaftError, Role } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { BulkThrottle } from '../admission/bulk-throttle.ts';
 import { MemoryGuard } from '../admission/memory-guard.ts';

@@ -1,5 +1,5 @@
 import { encodeTrace, stampTime, type TraceContext } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { encodeSender, isSender, type Sender } from '../machine/access/sender.ts';
 import { encodeBatch, LENGTH_BYTES } from '../machine/entries/batch.ts';

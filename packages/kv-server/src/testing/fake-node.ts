@@ -1,5 +1,4 @@
 import {
-  configuration,
   logIndex,
   nodeId,
   RaftError,
@@ -11,6 +10,7 @@ import {
   type ReadOutcome,
   type Role,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 
 import type { KvStateMachine, Replies } from '../machine/kv-state-machine.ts';
 import type { KvNode } from '../service/kv-node.ts';

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 type Done = (error?: Error | null) => void;
 

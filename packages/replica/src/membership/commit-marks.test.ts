@@ -1,4 +1,5 @@
-import { configuration, nodeId, type LogPosition, type NodeInspection } from '@seaworthy/core';
+import { nodeId, type LogPosition, type NodeInspection } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { advance, isBefore, markOf, NO_MARKS, parseMarks, replacedAt } from './commit-marks.ts';

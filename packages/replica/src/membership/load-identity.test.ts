@@ -1,4 +1,5 @@
-import { configuration, logIndex, nodeId, term, type StoredLog } from '@seaworthy/core';
+import { logIndex, nodeId, term, type StoredLog } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { MemorySnapshotStore, SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 

@@ -1,4 +1,5 @@
-import { configuration, nodeId, type MembershipChange } from '@seaworthy/core';
+import { nodeId, type MembershipChange } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { expect, it } from 'vitest';
 

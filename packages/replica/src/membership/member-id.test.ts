@@ -1,4 +1,4 @@
-import { isNodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 

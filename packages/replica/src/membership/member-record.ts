@@ -1,4 +1,5 @@
-import { isNodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
+import type { Configuration, LogPosition, NodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 import { z } from 'zod';
 
 import { marksSchema, positionSchema, type CommitMarks } from './commit-marks.ts';

@@ -1,4 +1,5 @@
-import { configuration, logIndex, nodeId, term, type NodeStatus } from '@seaworthy/core';
+import { logIndex, nodeId, term, type NodeStatus } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 
 /** The status of `n1`, which leads a cluster of its own. */
 export function leaderStatus(): NodeStatus {

@@ -1,4 +1,5 @@
-import { configuration, nodeId } from '@seaworthy/core';
+import { nodeId } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 

@@ -1,4 +1,4 @@
-import { isNodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 import { z } from 'zod';
 
 import { marksSchema, positionSchema } from './commit-marks.ts';

@@ -1,4 +1,5 @@
-import { configuration, nodeId, systemRandom, type NodeEvent, type NodeInspection } from '@seaworthy/core';
+import { nodeId, systemRandom, type NodeEvent, type NodeInspection } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { VirtualClock } from '@seaworthy/core/testing';
 import { expect, it, vi } from 'vitest';
 

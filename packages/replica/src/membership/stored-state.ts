@@ -1,11 +1,5 @@
-import {
-  decodeConfiguration,
-  type Configuration,
-  type LogIndex,
-  type NodeId,
-  type SnapshotStore,
-  type StoredLog,
-} from '@seaworthy/core';
+import type { Configuration, LogIndex, NodeId, SnapshotStore, StoredLog } from '@seaworthy/core';
+import { decodeConfiguration } from '@seaworthy/core/internal';
 
 import type { LogState } from './acknowledged.ts';
 

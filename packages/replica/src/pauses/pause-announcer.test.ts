@@ -1,5 +1,6 @@
 import { nodeId, type NodeStatus } from '@seaworthy/core';
-import { settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { expect, it } from 'vitest';
 
 import type { PeerHooks, PeerNetwork } from '../membership/peers.ts';

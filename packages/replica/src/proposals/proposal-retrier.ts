@@ -1,4 +1,5 @@
-import { owned, type Cancel, type Clock, type ProposalOutcome } from '@seaworthy/core';
+import type { Cancel, Clock, ProposalOutcome } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { ReplicaError, type ProposalId } from '../errors.ts';
 import { resultOf, type Answer } from '../machine/answer.ts';

@@ -1,13 +1,13 @@
 import {
   logIndex,
   term,
-  TermRuns,
   type Entry,
   type LogPosition,
   type SnapshotMeta,
   type StoredLog,
   type Term,
 } from '@seaworthy/core';
+import { TermRuns } from '@seaworthy/core/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 
 /** What a new cluster takes over from the storage of one node. */

@@ -1,4 +1,5 @@
-import { inspectStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
+import { StorageError, type Storage } from '@seaworthy/storage-fs';
+import { inspectStorage } from '@seaworthy/storage-fs/internal';
 
 import { messageOf, ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';

@@ -3,7 +3,8 @@ import { pipeline } from 'node:stream';
 
 import { systemClock, type Clock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { inspectStorage, openStorage } from '@seaworthy/storage-fs';
+import { openStorage } from '@seaworthy/storage-fs';
+import { inspectStorage } from '@seaworthy/storage-fs/internal';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 import { freePorts, until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished } from 'vitest';

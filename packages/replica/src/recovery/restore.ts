@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 
-import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
+import type { FileSystem } from '@seaworthy/storage-fs';
+import { inspectStorage, type Inspection } from '@seaworthy/storage-fs/internal';
 
 import { ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';

@@ -1,5 +1,7 @@
-import { configuration, logIndex, term, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
-import { inspectStorage, type Storage } from '@seaworthy/storage-fs';
+import { logIndex, term, type LogIndex, type SnapshotMeta } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
+import type { Storage } from '@seaworthy/storage-fs';
+import { inspectStorage } from '@seaworthy/storage-fs/internal';
 
 import { ReplicaError } from '../errors.ts';
 import type { ReplicatedMachine } from '../machine/replicated-machine.ts';

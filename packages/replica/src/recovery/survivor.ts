@@ -1,5 +1,7 @@
-import { configuration, nodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
-import { inspectStorage, type FileSystem, type Inspection } from '@seaworthy/storage-fs';
+import { nodeId, type Configuration, type LogPosition, type NodeId } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
+import type { FileSystem } from '@seaworthy/storage-fs';
+import { inspectStorage, type Inspection } from '@seaworthy/storage-fs/internal';
 
 import { ReplicaError } from '../errors.ts';
 import { decodeRecord, isHalfRecovered, type MemberIdentity } from '../membership/member-record.ts';

@@ -1,4 +1,4 @@
-import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 import { z } from 'zod';
 
 import { ReplicaError } from '../errors.ts';

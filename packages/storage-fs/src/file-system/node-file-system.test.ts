@@ -2,7 +2,7 @@ import { constants, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
 import { entry, hardState, write } from '../testing/log-model.test.support.ts';

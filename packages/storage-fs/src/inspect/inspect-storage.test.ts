@@ -1,4 +1,5 @@
-import { configuration, encodeConfiguration, nodeId } from '@seaworthy/core';
+import { nodeId } from '@seaworthy/core';
+import { configuration, encodeConfiguration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { entry, hardState, position, write } from '../testing/log-model.test.support.ts';

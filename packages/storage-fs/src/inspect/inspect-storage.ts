@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 
-import { decodeConfiguration, type Configuration, type LogPosition } from '@seaworthy/core';
+import type { Configuration, LogPosition } from '@seaworthy/core';
+import { decodeConfiguration } from '@seaworthy/core/internal';
 
 import { attempt, StorageError } from '../errors.ts';
 import type { FileSystem } from '../file-system/file-system.ts';

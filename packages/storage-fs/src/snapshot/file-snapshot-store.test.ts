@@ -1,5 +1,6 @@
 import type { NodeId, SnapshotMeta } from '@seaworthy/core';
-import { configuration, nodeId } from '@seaworthy/core';
+import { nodeId } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it, vi } from 'vitest';
 

@@ -1,4 +1,5 @@
-import { configuration, type SnapshotStore } from '@seaworthy/core';
+import type { SnapshotStore } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 
-import { isSnapshotId, whyNoConfiguration, type SnapshotMeta } from '@seaworthy/core';
+import type { SnapshotMeta } from '@seaworthy/core';
+import { isSnapshotId, whyNoConfiguration } from '@seaworthy/core/internal';
 
 import { StorageError, unknownFormat } from '../errors.ts';
 import { readUint53, writeUint53 } from '../wal/numbers.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 
 import { position } from '../testing/log-model.test.support.ts';
 import { chunksOf, load } from '../testing/opened.test.support.ts';

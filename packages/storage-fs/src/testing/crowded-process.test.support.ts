@@ -1,6 +1,6 @@
 import { openSync } from 'node:fs';
 
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 
 import { openStorage } from '../storage.ts';
 import { entry, position, write } from './log-model.test.support.ts';

@@ -1,4 +1,4 @@
-import { configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { expect } from 'vitest';
 
 import { StorageError, type StorageErrorCode } from '../errors.ts';

@@ -1,4 +1,5 @@
-import { configuration, logIndex, type Entry, type SnapshotMeta, type StoredLog } from '@seaworthy/core';
+import { logIndex, type Entry, type SnapshotMeta, type StoredLog } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { expect } from 'vitest';
 

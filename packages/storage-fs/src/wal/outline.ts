@@ -1,12 +1,5 @@
-import {
-  isNodeId,
-  logIndex,
-  type Entry,
-  type HardState,
-  type LogPosition,
-  type Term,
-  type TermRuns,
-} from '@seaworthy/core';
+import { logIndex, type Entry, type HardState, type LogPosition, type Term } from '@seaworthy/core';
+import { isNodeId, type TermRuns } from '@seaworthy/core/internal';
 
 import { MAX_ENTRY_BYTES } from './record.ts';
 

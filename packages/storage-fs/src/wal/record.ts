@@ -1,14 +1,7 @@
 import { crc32 } from 'node:zlib';
 
-import {
-  isNodeId,
-  type Entry,
-  type EntryKind,
-  type HardState,
-  type LogIndex,
-  type LogPosition,
-  type Term,
-} from '@seaworthy/core';
+import type { Entry, EntryKind, HardState, LogIndex, LogPosition, Term } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { align8, readUint53, writeUint53 } from './numbers.ts';
 

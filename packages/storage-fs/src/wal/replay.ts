@@ -1,14 +1,13 @@
 import {
   logIndex,
-  stillLost,
   term,
-  TermRuns,
   type Entry,
   type HardState,
   type LogPosition,
   type LostEntries,
   type StoredLog,
 } from '@seaworthy/core';
+import { stillLost, TermRuns } from '@seaworthy/core/internal';
 
 import type { EntryRecord, LogRecord } from './record.ts';
 

@@ -1,13 +1,5 @@
-import {
-  stillLost,
-  type Clock,
-  type Entry,
-  type HardState,
-  type LogPosition,
-  type LogWrite,
-  type LostEntries,
-  type Random,
-} from '@seaworthy/core';
+import type { Clock, Entry, HardState, LogPosition, LogWrite, LostEntries, Random } from '@seaworthy/core';
+import { stillLost } from '@seaworthy/core/internal';
 
 import { StorageError } from '../errors.ts';
 import type { PatientFileSystem } from '../file-system/patient-file-system.ts';

@@ -1,6 +1,7 @@
 import { crc32 } from 'node:zlib';
 
-import { isNodeId, type HardState } from '@seaworthy/core';
+import type { HardState } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { attempt, StorageError, unknownFormat } from '../errors.ts';
 import type { FileHandle, FileSystem } from '../file-system/file-system.ts';

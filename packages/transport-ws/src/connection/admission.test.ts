@@ -1,5 +1,4 @@
 import {
-  configuration,
   logIndex,
   systemRandom,
   term,
@@ -8,6 +7,7 @@ import {
   type PeerFacts,
   type TransportHandler,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';

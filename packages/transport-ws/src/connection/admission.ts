@@ -1,4 +1,5 @@
-import { warningListener, type NodeId, type PeerFacts } from '@seaworthy/core';
+import type { NodeId, PeerFacts } from '@seaworthy/core';
+import { warningListener } from '@seaworthy/core/internal';
 
 import { reasonOf, TransportError } from '../errors.ts';
 import type { PeerHooks, PeerRejection } from '../hooks.ts';

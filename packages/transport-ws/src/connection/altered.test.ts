@@ -1,6 +1,7 @@
 import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 
-import { configuration, logIndex, term, type Message, type TransportHandler } from '@seaworthy/core';
+import { logIndex, term, type Message, type TransportHandler } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 

@@ -1,6 +1,7 @@
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
-import { isNodeId, type NodeId, type PeerFacts, type Random } from '@seaworthy/core';
+import type { NodeId, PeerFacts, Random } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { badFrame } from '../codec/bytes.ts';
 import { buildFrame, openFrame, PROTOCOL_VERSION, type FrameKind } from '../codec/frame.ts';

@@ -1,7 +1,6 @@
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 import {
-  configuration,
   logIndex,
   nodeId,
   systemRandom,
@@ -11,6 +10,7 @@ import {
   type NodeId,
   type TransportHandler,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';

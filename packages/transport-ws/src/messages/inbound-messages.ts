@@ -1,4 +1,5 @@
-import { owned, type NodeId, type TransportHandler } from '@seaworthy/core';
+import type { NodeId, TransportHandler } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { badFrame } from '../codec/bytes.ts';
 import { decodeMessages, openFrame } from '../codec/frame.ts';

@@ -1,6 +1,7 @@
 import type { AddressInfo } from 'node:net';
 
-import { configuration, logIndex, systemRandom, term, type ReadSnapshot } from '@seaworthy/core';
+import { logIndex, systemRandom, term, type ReadSnapshot } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocketServer, type WebSocket } from 'ws';

@@ -1,4 +1,5 @@
-import { configuration, logIndex, nodeId, term, type SnapshotOffer } from '@seaworthy/core';
+import { logIndex, nodeId, term, type SnapshotOffer } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 

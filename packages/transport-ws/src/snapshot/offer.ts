@@ -1,11 +1,5 @@
-import {
-  isSnapshotId,
-  whyNoConfiguration,
-  type Configuration,
-  type LogIndex,
-  type SnapshotOffer,
-  type Term,
-} from '@seaworthy/core';
+import type { Configuration, LogIndex, SnapshotOffer, Term } from '@seaworthy/core';
+import { isSnapshotId, whyNoConfiguration } from '@seaworthy/core/internal';
 
 import { badFrame } from '../codec/bytes.ts';
 import { numberField, readJsonBody, stringField, type Fields } from '../codec/json.ts';

@@ -1,5 +1,4 @@
 import {
-  configuration,
   logIndex,
   nodeId,
   term,
@@ -8,6 +7,7 @@ import {
   type PeerFacts,
   type TransportHandler,
 } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 

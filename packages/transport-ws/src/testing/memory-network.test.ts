@@ -1,13 +1,7 @@
-import {
-  configuration,
-  logIndex,
-  nodeId,
-  term,
-  type Message,
-  type NodeId,
-  type TransportHandler,
-} from '@seaworthy/core';
-import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { logIndex, nodeId, term, type Message, type NodeId, type TransportHandler } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { describe, expect, it } from 'vitest';
 
 import { MemoryNetwork, type MemoryNetworkOptions } from './memory-network.ts';

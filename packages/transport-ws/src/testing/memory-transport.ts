@@ -1,13 +1,13 @@
-import {
-  isNodeId,
-  type Message,
-  type NodeId,
-  type PeerFacts,
-  type ReadSnapshot,
-  type SnapshotOffer,
-  type Transport,
-  type TransportHandler,
+import type {
+  Message,
+  NodeId,
+  PeerFacts,
+  ReadSnapshot,
+  SnapshotOffer,
+  Transport,
+  TransportHandler,
 } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 
 import { TransportError } from '../errors.ts';
 import type { PeerHooks, PeerRejection } from '../hooks.ts';

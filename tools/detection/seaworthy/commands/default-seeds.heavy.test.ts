@@ -1,4 +1,5 @@
-import { DEFAULT_SETTINGS, KvStateMachine, type Settings } from '@seaworthy/kv-server';
+import { KvStateMachine, type Settings } from '@seaworthy/kv-server';
+import { DEFAULT_SETTINGS } from '@seaworthy/kv-server/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { choosePlan } from '../../../../packages/chaos/src/seaworthy/simulation/choose-plan.ts';

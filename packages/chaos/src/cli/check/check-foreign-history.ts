@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
-import { readOrStop } from '@seaworthy/porcupine';
+import { readOrStop } from '@seaworthy/porcupine/internal';
 
 import { HistoryCheck } from '../../runner/verdict/history-check.ts';
 import type { CheckReport } from '../../runner/verdict/results.ts';

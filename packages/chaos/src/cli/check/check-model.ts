@@ -1,16 +1,13 @@
+import { ArgumentError, checkAsync, startingAt, type CheckResult } from '@seaworthy/porcupine';
 import {
-  ArgumentError,
   builtInModels,
-  checkAsync,
   chooseTransactionCheck,
   mayStartAnywhere,
   parseValue,
   runCheckCommand,
   runTransactionCommand,
-  startingAt,
   type BuiltInModel,
-  type CheckResult,
-} from '@seaworthy/porcupine';
+} from '@seaworthy/porcupine/internal';
 
 import { UNKNOWN_REASONS } from '../../runner/checkers/linearizable.ts';
 import { ChaosError } from '../../errors.ts';

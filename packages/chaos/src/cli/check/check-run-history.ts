@@ -1,6 +1,6 @@
 import { performance } from 'node:perf_hooks';
 
-import { MODEL_NAMES, readEventStream, readOrStop } from '@seaworthy/porcupine';
+import { MODEL_NAMES, readEventStream, readOrStop } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../../errors.ts';
 import type { HistoryEvent } from '../../runner/history/event.ts';

@@ -2,7 +2,8 @@ import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { addAbortSignal } from 'node:stream';
 
-import { ArgumentError, HistoryError, type runTransactionCommand } from '@seaworthy/porcupine';
+import { ArgumentError, HistoryError } from '@seaworthy/porcupine';
+import type { runTransactionCommand } from '@seaworthy/porcupine/internal';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { CheckCommandOptions } from './options.ts';

@@ -1,4 +1,4 @@
-import { MODEL_NAMES } from '@seaworthy/porcupine';
+import { MODEL_NAMES } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../../errors.ts';
 import { workloads } from '../../runner/workloads/workloads.ts';

@@ -1,4 +1,5 @@
-import type { ModelFlags, ReadOptions } from '@seaworthy/porcupine';
+import type { ReadOptions } from '@seaworthy/porcupine';
+import type { ModelFlags } from '@seaworthy/porcupine/internal';
 
 export const DEFAULT_TIME_LIMIT_MS = 120_000;
 

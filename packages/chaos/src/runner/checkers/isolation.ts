@@ -2,10 +2,7 @@ import {
   ArgumentError,
   checkIsolation,
   HistoryError,
-  impliesLevel,
-  parseIsolationLevel,
   readTransactions,
-  TRANSACTION_MODELS,
   TransactionRecorder,
   type Anomaly,
   type IsolationLevel,
@@ -14,6 +11,7 @@ import {
   type TransactionModel,
   type TransactionOptions,
 } from '@seaworthy/porcupine';
+import { impliesLevel, parseIsolationLevel, TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../../errors.ts';
 import { isOfKeys, type HistoryEvent, type OperationEvent } from '../history/event.ts';

@@ -1,4 +1,4 @@
-import { ISOLATION_LEVELS } from '@seaworthy/porcupine';
+import { ISOLATION_LEVELS } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 const index = z.int().nonnegative();

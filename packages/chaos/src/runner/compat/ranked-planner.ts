@@ -1,6 +1,6 @@
 // The planner of `planFaults`, which knows only the built-in faults. It ranks them by name, so that a seed keeps giving
 // the same plan.
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import type { Random } from '../../util/random.ts';
 import { sum } from '../../util/sum.ts';

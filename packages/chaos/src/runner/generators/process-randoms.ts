@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 /**
  * One random source per process, so that its choices do not depend on how many operations the others made.

@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { actionSchemaOf } from './faults/action-schemas.ts';

@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import { ChaosError } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';

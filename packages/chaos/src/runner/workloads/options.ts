@@ -1,4 +1,5 @@
-import { ISOLATION_LEVELS, parseIsolationLevel, type IsolationLevel } from '@seaworthy/porcupine';
+import type { IsolationLevel } from '@seaworthy/porcupine';
+import { ISOLATION_LEVELS, parseIsolationLevel } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import { definedOf, type Defined } from '../../util/defined-of.ts';

@@ -1,4 +1,5 @@
-import { TRANSACTION_MODELS, type TransactionModel } from '@seaworthy/porcupine';
+import type { TransactionModel } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 
 import { ChaosError } from '../../errors.ts';
 import type { Json } from '../history/operation.ts';

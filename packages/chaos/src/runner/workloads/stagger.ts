@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 /**
  * If a process's gaps are shorter than this, the process catches up after delays of up to this length. Otherwise late

@@ -1,7 +1,8 @@
 // A workload defines what the clients do and how the outcome is judged. It consists of a generator, checkers, and
 // optionally initial and final operations. The built-in workloads have this same type. Each of them has a folder here
 // and a line in `workloads.ts`.
-import { ISOLATION_LEVELS, type IsolationLevel } from '@seaworthy/porcupine';
+import type { IsolationLevel } from '@seaworthy/porcupine';
+import { ISOLATION_LEVELS } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import type { Checker } from '../checkers/checker.ts';

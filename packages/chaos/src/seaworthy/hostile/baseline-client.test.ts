@@ -1,4 +1,5 @@
-import { SeededRandom, settlePromises, VirtualClock } from '@seaworthy/core/testing';
+import { SeededRandom, VirtualClock } from '@seaworthy/core/testing';
+import { settlePromises } from '@seaworthy/core/internal/testing';
 import { beforeEach, describe, expect, it } from 'vitest';
 
 import { BaselineClient, type Store } from './baseline-client.ts';

@@ -1,4 +1,4 @@
-import { Histogram } from '@seaworthy/client/bench';
+import { Histogram } from '@seaworthy/client/internal';
 import type { Cancel, Clock } from '@seaworthy/core';
 import type { SeededRandom } from '@seaworthy/core/testing';
 

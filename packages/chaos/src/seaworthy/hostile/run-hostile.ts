@@ -1,4 +1,4 @@
-import { Histogram } from '@seaworthy/client/bench';
+import { Histogram } from '@seaworthy/client/internal';
 import { createClient } from '@seaworthy/client';
 import { systemClock } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';

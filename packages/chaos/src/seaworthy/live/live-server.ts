@@ -2,7 +2,8 @@ import { timingSafeEqual } from 'node:crypto';
 import { createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 
 import { systemClock } from '@seaworthy/core';
-import { livePage, LiveSockets, type LiveFeed } from '@seaworthy/kv-server';
+import type { LiveFeed } from '@seaworthy/kv-server';
+import { livePage, LiveSockets } from '@seaworthy/kv-server/internal';
 
 import type { Environment } from '../../runner/environment/environment.ts';
 import { messageOf } from '../../errors.ts';

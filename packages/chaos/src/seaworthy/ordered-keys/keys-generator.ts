@@ -1,4 +1,4 @@
-import type { SeededRandom } from '@seaworthy/core';
+import type { SeededRandom } from '@seaworthy/core/internal';
 
 import type { KeysCompletion } from '../../runner/clients/client.ts';
 import type { KeysFunction } from '../../runner/history/event.ts';

@@ -1,4 +1,4 @@
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 import { expect, it } from 'vitest';
 
 import { WatchGenerator } from './watch-generator.ts';

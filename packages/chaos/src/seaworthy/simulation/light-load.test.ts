@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 
 import { createClient, type Client } from '@seaworthy/client';
 import { SeededRandom } from '@seaworthy/core/testing';
-import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 
 import type { Connections } from '../../simulator/engine/world/connections.ts';

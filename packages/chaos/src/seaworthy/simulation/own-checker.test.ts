@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
-import { choosePlan, simulate, type InvariantChecker } from '../../index.ts';
+import { simulate, type InvariantChecker } from '../../index.ts';
+import { choosePlan } from './choose-plan.ts';
 
 it('a world accepts a checker that has only the required methods', async () => {
   const ignore = (): void => undefined;

@@ -1,4 +1,4 @@
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import {

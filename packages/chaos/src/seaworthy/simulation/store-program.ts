@@ -1,11 +1,6 @@
 import type { Entry } from '@seaworthy/core';
-import {
-  INITIAL_SETTINGS,
-  startServer,
-  type KvServer,
-  type KvServerOptions,
-  type NativeApi,
-} from '@seaworthy/kv-server';
+import { startServer, type KvServer, type KvServerOptions, type NativeApi } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { ProcessContext, Program } from '../../simulator/engine/world/program.ts';
 import type { SimulatedNode } from '../../simulator/engine/world/simulated-node.ts';

@@ -1,5 +1,6 @@
 import { systemClock } from '@seaworthy/core';
-import { LiveFeed, type NodeProbe } from '@seaworthy/kv-server';
+import type { NodeProbe } from '@seaworthy/kv-server';
+import { LiveFeed } from '@seaworthy/kv-server/internal';
 
 import type { Environment } from '../../runner/environment/environment.ts';
 

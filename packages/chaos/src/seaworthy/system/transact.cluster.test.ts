@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { startServer } from '@seaworthy/kv-server';
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 import { freePorts, until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished } from 'vitest';
 

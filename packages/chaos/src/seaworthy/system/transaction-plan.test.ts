@@ -1,5 +1,5 @@
 import { SeededRandom } from '@seaworthy/core/testing';
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 import { expect, it } from 'vitest';
 
 import { performSteps, readStep } from '../../runner/clients/stored-transaction.ts';

@@ -1,11 +1,6 @@
-import {
-  parsePlan,
-  parseShape,
-  runLoad,
-  seaworthyTarget,
-  type LoadPlan,
-  type LoadResult,
-} from '../../bench/index.ts';
+import { runLoad, seaworthyTarget, type LoadPlan, type LoadResult } from '../../bench/index.ts';
+import { parsePlan } from '../../bench/plan.ts';
+import { parseShape } from '../../bench/shape.ts';
 import { EXIT, type ExitCode } from '../io.ts';
 import { benchTable, formatPlan, remarks } from '../output/bench-report.ts';
 import { ProgressLine } from '../output/progress-line.ts';

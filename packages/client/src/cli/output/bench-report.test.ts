@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { Histogram, parsePlan, type LoadResult, type RoundResult } from '../../bench/index.ts';
+import type { LoadResult, RoundResult } from '../../bench/index.ts';
+import { Histogram } from '../../bench/histogram.ts';
+import { parsePlan } from '../../bench/plan.ts';
 import { benchTable, formatPlan, formatProgress, remarks } from './bench-report.ts';
 
 const LATENCIES = { mean: 2, p50: 0.5214, p90: 2.25, p99: 12.34, p999: 123.4, max: 1234.5 };

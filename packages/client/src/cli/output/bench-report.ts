@@ -1,4 +1,5 @@
-import { describeShape, type LoadPlan, type LoadProgress, type LoadResult } from '../../bench/index.ts';
+import type { LoadPlan, LoadProgress, LoadResult } from '../../bench/index.ts';
+import { describeShape } from '../../bench/shape.ts';
 
 /** Above this event loop utilization, the load generator may be the bottleneck. */
 const BUSY = 0.9;

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, it } from 'vitest';
-import { parsePlan } from '../../bench/index.ts';
+import { parsePlan } from '../../bench/plan.ts';
 import { ProgressLine } from './progress-line.ts';
 
 const PROGRESS = { phase: 'round', round: 1, seconds: 1, operations: 500, failures: 0 } as const;

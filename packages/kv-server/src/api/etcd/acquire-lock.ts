@@ -1,4 +1,4 @@
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { pastDeadline, type CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';

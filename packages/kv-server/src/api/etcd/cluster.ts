@@ -5,7 +5,7 @@ import {
   MembershipError,
   type MemberStatus,
 } from '@seaworthy/replica/internal';
-import { isAddress } from '@seaworthy/transport-ws';
+import { isAddress } from '@seaworthy/transport-ws/internal';
 
 import { probeRead } from '../../service/probe-read.ts';
 import { isRefusal } from '../../service/refusals.ts';

@@ -1,4 +1,4 @@
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { stream, unary, type Method } from '../grpc/method.ts';
 import type { CallContext } from '../grpc/method.ts';

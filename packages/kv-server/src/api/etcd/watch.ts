@@ -1,5 +1,5 @@
 import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import type { LimitRefusal } from '../../machine/refused.ts';
 import type { Interception } from '../../service/intercept/interception.ts';

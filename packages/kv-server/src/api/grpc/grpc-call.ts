@@ -1,4 +1,4 @@
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import type { MethodMeter } from '../../health/grpc-meter.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';

@@ -1,4 +1,4 @@
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import {
   isDefault,

@@ -1,6 +1,6 @@
 import { gunzipSync } from 'node:zlib';
 
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import type { RequestMemory, MemoryReservation } from '../../admission/request-memory.ts';
 import { GrpcError } from './status.ts';

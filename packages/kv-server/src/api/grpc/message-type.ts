@@ -1,4 +1,4 @@
-import { keptBytes, owned } from '@seaworthy/core';
+import { keptBytes, owned } from '@seaworthy/core/internal';
 
 import type { List } from './lazy-list.ts';
 import { malformed, ProtoReader } from './proto-reader.ts';

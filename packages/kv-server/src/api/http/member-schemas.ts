@@ -1,5 +1,5 @@
 import { z } from '@hono/zod-openapi';
-import { isAddress } from '@seaworthy/transport-ws';
+import { isAddress } from '@seaworthy/transport-ws/internal';
 
 const role = z.enum(['voter', 'learner']);
 const address = z.string().refine(isAddress, 'expected host:port, such as 10.0.0.4:7500');

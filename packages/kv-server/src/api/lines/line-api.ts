@@ -3,7 +3,7 @@ import { createServer as createTlsServer } from 'node:tls';
 
 import type { Clock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
-import { acceptPlainToo } from '@seaworthy/transport-ws';
+import { acceptPlainToo } from '@seaworthy/transport-ws/internal';
 
 import type { ConnectionLimiter } from '../../admission/connection-limiter.ts';
 import { openAccount } from '../../admission/output-account.ts';

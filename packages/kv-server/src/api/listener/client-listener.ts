@@ -12,7 +12,7 @@ import type { Server as TlsServer, TLSSocket } from 'node:tls';
 
 import { type Clock, systemClock } from '@seaworthy/core';
 import type { Address } from '@seaworthy/replica/internal';
-import { acceptPlainToo } from '@seaworthy/transport-ws';
+import { acceptPlainToo } from '@seaworthy/transport-ws/internal';
 
 import type { Scheduler } from '../../admission/bulk-throttle.ts';
 import { creditOf } from '../../admission/client-credit.ts';

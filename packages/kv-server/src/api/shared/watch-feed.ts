@@ -5,7 +5,7 @@ import {
   type KeyChange,
   type WatchRequest,
 } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 
 import { inspectSurvivor } from '@seaworthy/replica/internal';
-import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 import { expect, it } from 'vitest';
 
 import { ServerCluster } from '../../testing/server-cluster.ts';

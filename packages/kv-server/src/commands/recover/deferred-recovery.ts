@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
 import { inspectSurvivor, type Survivor } from '@seaworthy/replica/internal';
-import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 
 import { recoverBest } from './recover-best.ts';
 import { at, type Report } from './report.ts';

@@ -1,13 +1,6 @@
 import { stampChecked } from '@seaworthy/client/wire';
-import {
-  configuration,
-  encodeConfiguration,
-  logIndex,
-  type Entry,
-  type LogPosition,
-  type NodeId,
-  type Random,
-} from '@seaworthy/core';
+import { logIndex, type Entry, type LogPosition, type NodeId, type Random } from '@seaworthy/core';
+import { configuration, encodeConfiguration } from '@seaworthy/core/internal';
 import { floorAbove, keepLog, recordFounder, unstartedId, type Founder } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 

@@ -1,13 +1,5 @@
-import {
-  configuration,
-  encodeConfiguration,
-  nodeId,
-  term,
-  type Entry,
-  type LogIndex,
-  type LogPosition,
-  type StoredLog,
-} from '@seaworthy/core';
+import { nodeId, term, type Entry, type LogIndex, type LogPosition, type StoredLog } from '@seaworthy/core';
+import { configuration, encodeConfiguration } from '@seaworthy/core/internal';
 import { SeededRandom } from '@seaworthy/core/testing';
 import {
   floorAt,

@@ -1,6 +1,7 @@
 import { systemClock, systemRandom } from '@seaworthy/core';
 import { ReplicaError } from '@seaworthy/replica/internal';
-import { NodeFileSystem, StorageError } from '@seaworthy/storage-fs';
+import { StorageError } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';

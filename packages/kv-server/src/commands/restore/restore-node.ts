@@ -5,7 +5,8 @@ import { join, resolve } from 'node:path';
 import { BackupError } from '@seaworthy/client/backup';
 import { systemClock, systemRandom } from '@seaworthy/core';
 import { floorAt } from '@seaworthy/replica/internal';
-import { NodeFileSystem, openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
+import { openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';

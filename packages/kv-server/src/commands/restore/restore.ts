@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 
-import { isNodeId, type NodeId } from '@seaworthy/core';
+import type { NodeId } from '@seaworthy/core';
+import { isNodeId } from '@seaworthy/core/internal';
 import { formatAddress } from '@seaworthy/replica/internal';
 
 import { members } from '../../config/option-types.ts';

@@ -1,4 +1,5 @@
-import { configuration, logIndex, nodeId, term, type Clock, type Random } from '@seaworthy/core';
+import { logIndex, nodeId, term, type Clock, type Random } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { floorAbove, floorAt } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 

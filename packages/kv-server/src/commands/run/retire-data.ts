@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import type { ObsoleteData } from '@seaworthy/replica/internal';
-import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 
 /** The storage treats a directory as empty even if it has entries with this prefix. */
 const RETIRED = 'retired-';

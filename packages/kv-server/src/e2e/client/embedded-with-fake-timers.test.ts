@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 import { connect } from '@seaworthy/client';
-import { NodeFileSystem } from '@seaworthy/storage-fs';
+import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { startServer } from '../../server/kv-server.ts';

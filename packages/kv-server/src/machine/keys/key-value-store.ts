@@ -33,7 +33,7 @@
 //    compacted.
 
 import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { lengthOf, sameBytes } from '../bytes.ts';
 import type { ChangeOutcome } from './change-outcome.ts';

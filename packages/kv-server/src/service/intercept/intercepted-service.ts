@@ -1,5 +1,5 @@
 import { decodeCommand, WireError, type ErrorReply, type Request } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { Caller } from '../auth/caller.ts';

@@ -1,5 +1,5 @@
 import type { Reply } from '@seaworthy/client/wire';
-import { keptBytes } from '@seaworthy/core';
+import { keptBytes } from '@seaworthy/core/internal';
 
 /** An encoded page of changes for one group of watches. */
 export interface WatchPage {

@@ -1,5 +1,5 @@
 import type { WatchRequest } from '@seaworthy/client/wire';
-import { owned } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import type { MemoryGuard } from '../../admission/memory-guard.ts';
 import type { AccessGuard } from '../auth/access-guard.ts';

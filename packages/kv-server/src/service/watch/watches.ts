@@ -1,4 +1,5 @@
-import { owned, type Cancel, type Clock } from '@seaworthy/core';
+import type { Cancel, Clock } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
 import type { OutputAccount } from '../../admission/output-account.ts';

@@ -1,6 +1,6 @@
 // Carries the messages between nodes, services and clients. As in Maelstrom, a message from or to a client has no latency,
 // and faults act only between nodes.
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import { messageOf } from '../../../errors.ts';
 import { quote } from '../../../util/quote.ts';

@@ -1,5 +1,5 @@
 // Runs the steps that turn the goals of a run into faults with start and stop times.
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import type { ScheduledFault } from '../interface/fault-plan.ts';
 import type { Fault } from '../interface/fault.ts';

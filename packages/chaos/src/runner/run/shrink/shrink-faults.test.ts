@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import type { FaultPlan } from '../../nemesis/interface/fault-plan.ts';
 import { keepFaults } from '../../nemesis/planning/keep-faults.ts';

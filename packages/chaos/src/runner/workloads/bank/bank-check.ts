@@ -1,4 +1,4 @@
-import { findBankFault } from '@seaworthy/porcupine';
+import { findBankFault } from '@seaworthy/porcupine/internal';
 
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import { OperationCheck } from '../../checkers/operation-check.ts';

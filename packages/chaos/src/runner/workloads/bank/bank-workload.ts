@@ -1,4 +1,5 @@
-import { impliesLevel, type IsolationLevelName } from '@seaworthy/porcupine';
+import type { IsolationLevelName } from '@seaworthy/porcupine';
+import { impliesLevel } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import { BankCheck, type Balances } from './bank-check.ts';

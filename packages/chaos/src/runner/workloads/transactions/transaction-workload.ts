@@ -1,9 +1,5 @@
-import {
-  impliesLevel,
-  type IsolationLevelName,
-  type Step,
-  type TransactionModel,
-} from '@seaworthy/porcupine';
+import type { IsolationLevelName, Step, TransactionModel } from '@seaworthy/porcupine';
+import { impliesLevel } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import { isolation } from '../../checkers/isolation.ts';

@@ -1,7 +1,9 @@
 import { encodeCommand, DEFAULT_LIMITS, type Reply, type Request } from '@seaworthy/client/wire';
-import { configuration, logIndex, nodeId, term } from '@seaworthy/core';
+import { logIndex, nodeId, term } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { INITIAL_SETTINGS, KvService, KvStateMachine, type KvNode } from '@seaworthy/kv-server';
+import { KvService, KvStateMachine, type KvNode } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { HistoryEvent } from '../../../runner/history/event.ts';
 import { Recorder } from '../../../runner/history/recorder.ts';

@@ -1,5 +1,6 @@
 import { SeededRandom } from '@seaworthy/core/testing';
-import { INITIAL_SETTINGS, type Settings } from '@seaworthy/kv-server';
+import type { Settings } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { Fault } from '../../../simulator/engine/plan.ts';
 import type { AccessLoad, Plan } from '../plan.ts';

@@ -3,7 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Entry, SnapshotMeta, StoredLog } from '@seaworthy/core';
 import type { SeededRandom } from '@seaworthy/core/testing';
 import { StorageError } from '@seaworthy/storage-fs';
-import { SECTOR_BYTES, type SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+import type { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
+import { SECTOR_BYTES } from '@seaworthy/storage-fs/internal';
 
 import { reaches } from '../contracts/log-store-check.ts';
 import { assertAudit } from './properties.ts';

@@ -1,4 +1,4 @@
-import { TRANSACTION_MODELS } from '@seaworthy/porcupine';
+import { TRANSACTION_MODELS } from '@seaworthy/porcupine/internal';
 import { expect, it } from 'vitest';
 
 import { choosePlan } from '../choose-plan.ts';

@@ -12,7 +12,7 @@ import {
   type RaftView,
   type StoredLog,
 } from '@seaworthy/core';
-import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 import { describe, expect, it } from 'vitest';
 
 import { LogStoreCheck } from './log-store-check.ts';

@@ -1,5 +1,5 @@
 import { SeededRandom } from '@seaworthy/core/testing';
-import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { Fault } from '../../../simulator/engine/plan.ts';
 import type { FeatureEvent, Features, Limits, Plan } from '../plan.ts';

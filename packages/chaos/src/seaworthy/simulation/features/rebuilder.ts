@@ -1,5 +1,6 @@
 import type { JsonAnswer } from '@seaworthy/client';
-import { KvStateMachine, recoverBest, writeSuccessor } from '@seaworthy/kv-server';
+import { KvStateMachine } from '@seaworthy/kv-server';
+import { recoverBest, writeSuccessor } from '@seaworthy/kv-server/internal';
 import { openStorage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';
 

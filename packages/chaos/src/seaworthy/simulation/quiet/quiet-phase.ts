@@ -9,7 +9,7 @@ import {
   type Reply,
   type Request,
 } from '@seaworthy/client/wire';
-import { INITIAL_SETTINGS } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { KeysAction } from '../../../runner/history/transaction.ts';
 import { members } from '../../../simulator/engine/world/finish.ts';

@@ -1,5 +1,5 @@
 import type { Configuration } from '@seaworthy/core';
-import { decides } from '@seaworthy/core/testing';
+import { decides } from '@seaworthy/core/internal/testing';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';

@@ -1,4 +1,4 @@
-import { decides } from '@seaworthy/core/testing';
+import { decides } from '@seaworthy/core/internal/testing';
 
 import type { Observation } from '../plan.ts';
 import { assertProperty, staysLeader, type ObservedNode } from './observed-node.ts';

@@ -1,4 +1,5 @@
-import { configuration, nodeId, type Configuration } from '@seaworthy/core';
+import { nodeId, type Configuration } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 
 import type { Observation } from '../plan.ts';
 import { ViolationError } from '../world/world.ts';

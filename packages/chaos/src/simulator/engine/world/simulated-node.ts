@@ -1,5 +1,6 @@
 import type { NodeId, NodeEvent, NodeInspection, PeerFacts, StepWatch, Transport } from '@seaworthy/core';
-import { SeededRandom, StepModel } from '@seaworthy/core/testing';
+import { SeededRandom } from '@seaworthy/core/testing';
+import { StepModel } from '@seaworthy/core/internal/testing';
 import { MembershipError } from '@seaworthy/replica/internal';
 import { openStorage, type Storage } from '@seaworthy/storage-fs';
 import { SimulatedFileSystem } from '@seaworthy/storage-fs/testing';

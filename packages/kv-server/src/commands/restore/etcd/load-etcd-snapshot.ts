@@ -1,6 +1,7 @@
 import type { FileHandle } from 'node:fs/promises';
 
-import { configuration, logIndex, nodeId, systemClock, systemRandom, term } from '@seaworthy/core';
+import { logIndex, nodeId, systemClock, systemRandom, term } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { runInSlices } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 

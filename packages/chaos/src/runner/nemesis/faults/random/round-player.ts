@@ -5,7 +5,7 @@
 //
 // A server may exit by design if it cannot reach its peers for a while after its start. So if a restarted node is slow
 // to answer, the other strikes are suspended: the active ones end early, and no new one begins until the node answers.
-import { SeededRandom } from '@seaworthy/core';
+import { SeededRandom } from '@seaworthy/core/internal';
 
 import { pauseFor } from '../../../../util/pause-for.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';

@@ -1,5 +1,6 @@
 import type { ErrorCode } from '@seaworthy/client/wire';
-import { INITIAL_SETTINGS, type Settings } from '@seaworthy/kv-server';
+import type { Settings } from '@seaworthy/kv-server';
+import { INITIAL_SETTINGS } from '@seaworthy/kv-server/internal';
 
 import type { AccessLoad } from '../../plan.ts';
 import type { Permission } from './request.ts';
