@@ -32,7 +32,7 @@ const JOINS_AND_REMOVALS: Partial<Plan> = {
 };
 
 /** The nodes find each other by a DNS name, as they do in few generated plans. */
-const DISCOVERED: Partial<Plan> = { size: 5, changedBy: 'operators', byName: true, isOld: false };
+const DISCOVERED: Partial<Plan> = { size: 5, changedBy: 'operators', byName: true };
 
 /** Copies of disks are put back, and used a second time. */
 const COPIED: Partial<Plan> = {
@@ -46,20 +46,16 @@ const COPIED: Partial<Plan> = {
   ]),
 };
 
-/**
- * One disk is wiped while the other nodes are upgraded, whose data does not record their member identity yet.
- */
-const UPGRADED: Partial<Plan> = {
+/** One disk is wiped, and its node asks the others while they restart on slow disks. */
+const WIPED_DURING_RESTART: Partial<Plan> = {
   size: 3,
   spares: 0,
   changedBy: 'operators',
-  isOld: true,
   faults: [
-    { type: 'upgrade', atMs: 3_000, nodes: [1] },
     { type: 'emptied-disk', atMs: 6_000, forMs: 2_000, nodes: [1] },
     { type: 'slow-disk', atMs: 7_800, forMs: 4_000, node: 2, factor: 400 },
     { type: 'slow-disk', atMs: 7_800, forMs: 4_000, node: 3, factor: 400 },
-    { type: 'upgrade', atMs: 7_900, nodes: [2, 3] },
+    { type: 'crash', atMs: 7_900, forMs: 100, nodes: [2, 3], survival: 1 },
   ],
 };
 
@@ -144,7 +140,7 @@ export const MEMBER_IDENTITY_BUGS: readonly PlantedBug[] = [
           '      bootstrap: this.#bootstrap ?? { party: [...this.#options.listed.keys()].sort(), sees: {} } as never,',
       },
     ],
-    overrides: UPGRADED,
+    overrides: WIPED_DURING_RESTART,
   },
   {
     id: 'lineage-not-looked-at',

@@ -191,6 +191,13 @@ export const READ_BUGS: readonly PlantedBug[] = [
         find: '  takeRead({ incarnation, id }: RequestName): number | undefined {\n    if (incarnation !== this.#incarnation) return undefined;',
         replace: '  takeRead({ id }: RequestName): number | undefined {',
       },
+      // A restarting node first checks its data with its peers, which outlasts every response to its previous
+      // incarnation. A program that embeds `core` has no such check. Skipping it violates nothing in this plan.
+      {
+        file: 'replica/src/membership/load-identity.ts',
+        find: '  await checkStaleData({',
+        replace: '  if (members.length < 0) await checkStaleData({',
+      },
     ],
     overrides: {
       size: 3,
@@ -198,9 +205,6 @@ export const READ_BUGS: readonly PlantedBug[] = [
       operationsPerSecond: 60,
       keys: 2,
       clients: 12,
-      // Without the stale data check, a node restarts while responses to its previous incarnation are in
-      // flight.
-      isOld: true,
       link: { minDelayMs: 1, maxDelayMs: 600, loss: 0, duplication: 0.1, reordering: 1 },
       faults: Array.from({ length: 60 }, (_, round) => ({
         type: 'crash',

@@ -26,27 +26,22 @@ const SNAPSHOTS: Partial<Plan> = {
   ]).flat(),
 };
 
-/** A follower whose answers are lost takes all that it is sent, and restarts: its log is ahead of what the leader kept. */
-const UNHEARD_FOLLOWERS: Partial<Plan> = {
+/** Leaders change while a disk is slow, so that a snapshot arrives after the entries that it stands for. */
+const LATE_SNAPSHOTS: Partial<Plan> = {
   ...SNAPSHOTS,
+  durationMs: 30_000,
   operationsPerSecond: 200,
   clients: 8,
   link: { minDelayMs: 0.5, maxDelayMs: 3, loss: 0, duplication: 0, reordering: 0 },
-  faults: Array.from({ length: 20 }, (_, round) => [
+  faults: Array.from({ length: 12 }, (_, round) => [
     {
-      type: 'partition',
-      atMs: 2_000 + 2_700 * round,
-      forMs: 1_200,
-      isolate: [1 + (round % 3)],
-      direction: 'out',
+      type: 'slow-disk',
+      atMs: 2_000 + 2_000 * round,
+      forMs: 1_000,
+      node: 1 + (round % 3),
+      factor: 200,
     } as const,
-    {
-      type: 'crash',
-      atMs: 2_900 + 2_700 * round,
-      forMs: 100,
-      nodes: [1 + (round % 3)],
-      survival: 1,
-    } as const,
+    { type: 'transfer', atMs: 2_500 + 2_000 * round, to: 1 + ((round + 1) % 3) } as const,
   ]).flat(),
 };
 
@@ -141,7 +136,7 @@ export const SNAPSHOT_BUGS: readonly PlantedBug[] = [
         replace: '  if (meta.index < 0) {',
       },
     ],
-    overrides: { ...UNHEARD_FOLLOWERS, isOld: true },
+    overrides: LATE_SNAPSHOTS,
   },
   {
     id: 'snapshot-resumed-anywhere',

@@ -4,7 +4,7 @@ const LOG_TIME_TICKER = 'kv-server/src/service/leader/log-time-ticker.ts';
 const TICKER = 'core/src/node/ticker.ts';
 const STATED_TIMES = 'the times in docs/concepts/guarantees.md';
 /** What comes before the quiet phase only costs time here. */
-const SHORT: PlantedBug['overrides'] = { durationMs: 4_000, isOld: false };
+const SHORT: PlantedBug['overrides'] = { durationMs: 4_000 };
 
 /** Bugs that only delay something, and mostly only in a quiet cluster. */
 export const TIMER_BUGS: readonly PlantedBug[] = [

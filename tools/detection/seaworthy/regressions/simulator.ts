@@ -118,40 +118,12 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     failure: 'committed-durable',
   },
   {
-    id: 'upgrade-before-election',
-    what: 'a cluster is upgraded before it has had a leader',
-    edits: [
-      {
-        file: `${ENGINE}/world/fault-injector.ts`,
-        find: 'if (world.exercised.elections === 0) {',
-        replace: 'if (false) {',
-      },
-    ],
-    testFile: SCRIPTS,
-    test: 'postpones an upgrade',
-    failure: 'greater than 0',
-  },
-  {
     id: 'client-links-not-healed',
     what: 'the links of clients stay lossy after healing',
     edits: [{ file: `${ENGINE}/world/fault-injector.ts`, find: 'this.#world.clientLoss = 0;', replace: '' }],
     testFile: SCRIPTS,
     test: 'also heals the links to clients when it heals all faults',
     failure: 'expected [] to',
-  },
-  {
-    id: 'former-member-added',
-    what: 'a program adds a node that left before its cluster got an identity',
-    edits: [
-      {
-        file: `${ENGINE}/world/fault-injector.ts`,
-        find: '!isRenamed || !world.founders.includes(host)',
-        replace: "facts['identity'] === undefined",
-      },
-    ],
-    testFile: SCRIPTS,
-    test: 'does not add a node that left',
-    failure: "[ 'n1', 'n2' ]",
   },
   {
     id: 'damaged-disk-refusal-blamed',

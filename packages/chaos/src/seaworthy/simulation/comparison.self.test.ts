@@ -10,7 +10,7 @@ it.each([2, 3])(
     const answer = vi.spyOn(DigestMonitor.prototype, 'answer');
     onTestFinished(() => answer.mockRestore());
     const { violation } = await simulate(
-      choosePlan(seed, { compareEveryMs: 200, size: 3, isOld: false, durationMs: 5_000 }),
+      choosePlan(seed, { compareEveryMs: 200, size: 3, durationMs: 5_000 }),
     );
     expect(violation).toBeNull();
     expect(answer).toHaveBeenCalled();

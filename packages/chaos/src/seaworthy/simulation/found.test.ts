@@ -139,13 +139,6 @@ describe('simulated operators', () => {
 });
 
 describe('the fault injector', () => {
-  it('postpones an upgrade until the cluster has had a leader', async () => {
-    const run = new ScriptedRun({ size: 3, isOld: true });
-    await run.inject({ type: 'upgrade', nodes: [1] });
-    await run.until('n1 is upgraded', () => !run.node(1).isOldRelease);
-    expect(run.world.exercised.elections).toBeGreaterThan(0);
-  });
-
   it('also heals the links to clients when it heals all faults', async () => {
     const link = { minDelayMs: 1, maxDelayMs: 1, loss: 1, duplication: 0, reordering: 0 };
     const run = await ScriptedRun.start({ link });
@@ -157,16 +150,6 @@ describe('the fault injector', () => {
     send(encodeCommand({ op: 'put', key: KEY, value: KEY }), () => void answered.push('after'));
     await run.pass(1_000);
     expect(answered).toEqual(['after']);
-  });
-
-  it('does not add a node that left before its cluster got an identity', async () => {
-    const run = await ScriptedRun.start({ size: 2, isOld: true });
-    await run.remove(2);
-    await run.inject({ type: 'upgrade', nodes: [1] });
-    await run.settle();
-    await run.inject({ type: 'membership', add: [], addLearners: [2], remove: [] });
-    await run.pass(1_000);
-    expect(run.members).toEqual(['n1']);
   });
 });
 

@@ -32,7 +32,6 @@ describe('a plan from a file', () => {
       'sync-failure',
       'torn-write',
       'transfer',
-      'upgrade',
       'wrong-list',
     ]);
   });
@@ -58,12 +57,17 @@ describe('a plan from a file', () => {
       { ...planOf(1), faults: [{ type: 'sync-failure', atMs: -1, node: 1 }] },
       /plan\.json: faults\.0\.atMs: /,
     ],
+    ['nodes of release 0.1.0', { ...planOf(1), isOld: true }, /plan\.json: isOld: .* Remove "isOld"/],
     ['not a number', { ...planOf(1), seed: NaN }, /plan\.json: seed: /],
   ])('is refused if it is malformed: %s', (_, given, message) => {
     expect(() => readPlan(given, 'plan.json')).toThrow(
       expect.objectContaining({ code: 'bad_arguments' }) as Error,
     );
     expect(() => readPlan(given, 'plan.json')).toThrow(message);
+  });
+
+  it('is read as release 0.6.0 stored it', () => {
+    expect(readPlan({ ...planOf(1), isOld: false }, 'plan.json')).toEqual(planOf(1));
   });
 
   it('reports all mistakes at once', () => {

@@ -87,7 +87,6 @@ const fault = z.discriminatedUnion(
       change: z.enum(['remove', 'promote', 'lead']),
       member: target,
     }),
-    z.strictObject({ type: z.literal('upgrade'), ...common, nodes: z.array(node) }),
   ],
   { error: 'expected a fault with a known "type"' },
 );
@@ -120,7 +119,6 @@ export const clusterPlan = z.strictObject({
   faults: z.array(fault).max(100_000),
   changedBy: z.enum(['programs', 'operators']).exactOptional(),
   byName: z.boolean().exactOptional(),
-  isOld: z.boolean().exactOptional(),
   limits: z.strictObject({ segmentBytes }).exactOptional(),
   diskReadMs: ms.exactOptional(),
   lulls: z.number().min(1).max(1_000).exactOptional(),
@@ -132,10 +130,21 @@ export const clusterPlan = z.strictObject({
  * mistake.
  */
 export function parsePlan<Plan>(schema: z.ZodType<Plan>, given: unknown, source: string): Plan {
-  const parsed = schema.safeParse(given);
+  const parsed = schema.safeParse(upgradePlan(given, source));
   if (parsed.success) return parsed.data;
   const lines = parsed.error.issues.map(
     ({ path, message }) => `${source}: ${path.length === 0 ? '' : `${path.join('.')}: `}${message}`,
   );
   throw new ChaosError('bad_arguments', lines.join('\n'));
+}
+
+/** Plans that were stored up to 0.6.0 have the field `isOld`, which made the founding nodes behave like 0.1.0. */
+function upgradePlan(given: unknown, source: string): unknown {
+  if (typeof given !== 'object' || given === null || !('isOld' in given)) return given;
+  const { isOld, ...plan } = given;
+  if (isOld === false) return plan;
+  throw new ChaosError(
+    'bad_arguments',
+    `${source}: isOld: the simulator no longer has nodes of release 0.1.0. Remove "isOld" and the faults of the type "upgrade"`,
+  );
 }

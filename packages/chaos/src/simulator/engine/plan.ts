@@ -160,9 +160,7 @@ type Act =
       readonly atMs: number;
       readonly change: 'remove' | 'promote' | 'lead';
       readonly member: Target;
-    }
-  /** Nodes of release 0.1.0 are stopped, and restarted with the current release. */
-  | { readonly type: 'upgrade'; readonly atMs: number; readonly nodes: readonly number[] };
+    };
 
 /** A cluster, its faults and the pace of its clients. The same plan gives the same run, to the last byte of its trace. */
 export interface ClusterPlan {
@@ -203,11 +201,6 @@ export interface ClusterPlan {
   readonly changedBy?: 'programs' | 'operators';
   /** Whether the founding nodes bootstrap by DNS discovery instead of a member list. Default false. */
   readonly byName?: boolean;
-  /**
-   * Whether the cluster was founded by release 0.1.0, whose nodes know only the members that they are started
-   * with. Default false.
-   */
-  readonly isOld?: boolean;
   /** Default: log segments of 32 KiB. */
   readonly limits?: { readonly segmentBytes: number };
   /**

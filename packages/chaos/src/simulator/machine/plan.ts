@@ -59,7 +59,6 @@ export function chooseMachinePlan(
     size: random.pick([3, 3, 3, 3, 3, 5]),
     durationMs: QUIET_START_MS + DENSITY * faultsMs + QUIET_END_MS,
     changedBy: 'operators',
-    isOld: false,
     byName: false,
     electionTimeoutMs: 500,
     heartbeatMs: 100,

@@ -48,16 +48,6 @@ describe('the quiet phase', () => {
     expect(violation?.message).toContain('the event for the expiry');
   });
 
-  it('checks nothing on a cluster whose upgrade is incomplete', async () => {
-    const run = await ScriptedRun.start({ size: 3, isOld: true, quietWork: [PUT, LEASE] });
-    await run.isolate(3);
-    await run.inject({ type: 'upgrade', nodes: [1, 2, 3] });
-    await run.pass(5_000);
-    await playQuietPhase(run.world);
-    expect(run.world.violation).toBeNull();
-    expect(run.world.exercised.quietPhases).toBe(0);
-  });
-
   it('stops checking once a process has ended', async () => {
     expect(await violationOf([PUT], (leader) => leader.crash(null))).toBeNull();
   });

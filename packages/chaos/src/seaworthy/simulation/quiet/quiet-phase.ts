@@ -45,8 +45,8 @@ class QuietPhase {
   readonly #events = new Set<string>();
   #openDemands = 0;
   /**
-   * False if the cluster does not support watches and leases yet. That is the case while a member runs an old release,
-   * or if a member was lost before it was upgraded.
+   * False if the cluster does not support watches and leases yet, because a member was lost before the leader could
+   * raise the feature level.
    */
   #isUpgraded = true;
 

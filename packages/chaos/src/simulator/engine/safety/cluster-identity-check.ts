@@ -9,14 +9,9 @@ export class ClusterIdentityCheck {
   /** The identity drawn at bootstrap, as reported by the first node that committed. */
   #identity: string | null = null;
 
-  check({ id, identity, commit, configuration, configurationIndex }: Observation): void {
+  check({ id, identity, commit }: Observation): void {
     if (identity === undefined || commit === 0) return;
     this.#identity ??= identity;
-    // A cluster founded by release 0.1.0 has no identity. It gets one when it is down to a single member and that
-    // member is upgraded. Nodes that left before then never learn the identity.
-    if (identity === '') return;
-    if (this.#identity === '' && configurationIndex > 0 && configuration.voters.join() === id)
-      this.#identity = identity;
     assertProperty(
       identity === this.#identity,
       'one-birth',

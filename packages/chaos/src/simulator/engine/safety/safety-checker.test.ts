@@ -664,10 +664,10 @@ describe('the monotonic properties', () => {
 });
 
 describe('one-birth', () => {
-  it('allows the last member of a cluster founded by release 0.1.0 to give the cluster an identity, but only once', () => {
+  it('is violated by a node that reports another identity than the first node that committed', () => {
     const alone = { configuration: voters('n1'), configurationIndex: 1 };
     expect(
-      cluster.see('n1', { ...alone, term: 1, log: [1], durable: 1, commit: 1, identity: '' }),
+      cluster.see('n1', { ...alone, term: 1, log: [1], durable: 1, commit: 1, identity: 'first' }),
     ).toBeNull();
     expect(cluster.see('n1', { incarnation: 2, identity: 'first' })).toBeNull();
     expect(cluster.see('n1', { incarnation: 3, identity: 'second' })).toBe('one-birth');

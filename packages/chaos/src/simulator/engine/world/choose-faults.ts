@@ -59,22 +59,7 @@ export function chooseFaults(
     const fault = chooseFault(random, plan, random.pick(kinds), atMs, fragile);
     if (fault !== null) faults.push(fault);
   }
-  return [
-    ...faults,
-    ...chooseUpgrades(operatorRandom, plan),
-    ...chooseOperations(operatorRandom, plan, safe),
-  ];
-}
-
-/** Upgrades the nodes one by one in random order, or sometimes all at once. */
-function chooseUpgrades(operatorRandom: SeededRandom, plan: ClusterPlan): readonly Fault[] {
-  if (plan.isOld !== true) return [];
-  const everyMs = operatorRandom.pick([0, 500, 5_000]);
-  const waiting = Array.from({ length: plan.size + plan.spares }, (_, position) => position + 1);
-  const faults: Fault[] = [];
-  for (let atMs = 3_000 + operatorRandom.below(10_000); waiting.length > 0; atMs += everyMs)
-    faults.push({ type: 'upgrade', atMs, nodes: waiting.splice(operatorRandom.below(waiting.length), 1) });
-  return faults;
+  return [...faults, ...chooseOperations(operatorRandom, plan, safe)];
 }
 
 /** Generates operator actions, starting as early as the bootstrap. */

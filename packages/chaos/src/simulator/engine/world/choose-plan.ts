@@ -59,8 +59,9 @@ function chooseOperators(
   const changedBy = operatorRandom.pick(['programs', 'operators'] as const);
   const byName = operatorRandom.chance(0.3);
   const spares = changedBy === 'operators' ? Math.max(1, plan.spares) : plan.spares;
-  const isOld = operatorRandom.chance(0.15);
-  return { ...plan, changedBy, byName, isOld, spares, ...overrides };
+  // Without this draw, the seeds that tests and planted bugs rely on would get other operator actions.
+  operatorRandom.chance(0.5);
+  return { ...plan, changedBy, byName, spares, ...overrides };
 }
 
 function chooseLink(random: SeededRandom): LinkQuality {

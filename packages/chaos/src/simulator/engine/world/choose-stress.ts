@@ -26,8 +26,8 @@ export function addStress(plan: ClusterPlan, chooseOwn: ChooseOwn): ClusterPlan 
   const faults =
     plan.size === 1 ? singleNodeFaults(plan, met) : [...met, ...steer(random, plan), ...chooseOutages(plan)];
   const pace = random.chance(0.6) ? SLOW : {};
-  // Operator actions, old releases and discovery work only with the in-memory transport.
-  const mayConnect = plan.changedBy !== 'operators' && plan.isOld !== true && plan.byName !== true;
+  // Operator actions and discovery work only with the in-memory transport.
+  const mayConnect = plan.changedBy !== 'operators' && plan.byName !== true;
   const hasConnections = mayConnect && random.chance(0.15);
   const lulls = random.chance(0.05) ? 1 : 20;
   return {

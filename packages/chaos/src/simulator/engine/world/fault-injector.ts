@@ -14,8 +14,6 @@ import type { World } from './world.ts';
 /** A node loses power this long after its disk is damaged, and restarts the same amount of time later. */
 const RECRASH_MS = 500;
 
-const UPGRADE_MS = 100;
-
 /** Faults that can keep peers from detecting a stale or copied disk. */
 const DISTURBING: ReadonlySet<Fault['type']> = new Set([
   'partition',
@@ -33,7 +31,6 @@ const DISTURBING: ReadonlySet<Fault['type']> = new Set([
   'wrong-list',
   'join',
   'member',
-  'upgrade',
 ]);
 
 /** The simulator's nemesis: injects the faults of a plan at their times. */
@@ -195,9 +192,6 @@ export class FaultInjector {
       case 'member':
         this.#operators?.change(fault);
         return;
-      case 'upgrade':
-        this.#upgrade(fault);
-        return;
     }
   }
 
@@ -268,23 +262,6 @@ export class FaultInjector {
     }
   }
 
-  #upgrade(fault: Fault & { readonly type: 'upgrade' }): void {
-    const world = this.#world;
-    // Postpone the upgrade until the first election. Before that, a member may have stored nothing, and after the
-    // upgrade its peers would rightly treat it as a member whose disk was wiped.
-    if (world.exercised.elections === 0) {
-      world.scheduler.schedule(UPGRADE_MS, () => this.#upgrade(fault));
-      return;
-    }
-    for (const node of fault.nodes.flatMap((target) => world.find(target) ?? [])) {
-      if (!node.isOldRelease) continue;
-      world.note(`${node.id} is upgraded`);
-      if (node.state !== 'down') node.crash(null);
-      node.isOldRelease = false;
-      world.scheduler.schedule(UPGRADE_MS, () => node.start());
-    }
-  }
-
   /**
    * Corrupts stored data or the next write, and then restarts the node so that it reads its disk again. Damaged nodes
    * are always a minority. The only requirement is that they do not treat corrupt data as valid.
@@ -328,21 +305,15 @@ export class FaultInjector {
         changes.push({ type, id: node.id });
     };
     const { voters, learners } = raft.status();
-    // A cluster founded by release 0.1.0 has no identity. It gets one when it has shrunk to a single member and that
-    // member is upgraded. Nodes that left before then never learn the identity.
-    const { identity = '' } = leader.facts;
-    const isRenamed = world.plan.isOld === true && identity !== '';
     // A node that waits to be added knows only the founders. Once no founder is a member any more, it accepts no peer.
     const isKnown = world.founders.some((id) => voters.includes(id) || learners.includes(id));
-    const fits = ({ host, facts }: SimulatedNode): boolean =>
-      isKnown && (!isRenamed || !world.founders.includes(host) || facts['identity'] === identity);
     for (const number of add) {
       const node = world.find(number);
-      if (node !== undefined && !voters.includes(node.id) && fits(node)) change('add-voter', node);
+      if (node !== undefined && !voters.includes(node.id) && isKnown) change('add-voter', node);
     }
     for (const number of addLearners) {
       const node = world.find(number);
-      if (node !== undefined && !learners.includes(node.id) && fits(node)) change('add-learner', node);
+      if (node !== undefined && !learners.includes(node.id) && isKnown) change('add-learner', node);
     }
     for (const target of remove) {
       const node = world.find(target);

@@ -36,8 +36,8 @@ const PORT = 1;
  * has grown. The value is a minority of the nodes, so that this many disks can be emptied without losing the cluster.
  * Null if the plan has no such DNS name.
  */
-export function outgrownExpect({ size, changedBy, byName, isOld }: ClusterPlan): number | null {
-  const hasName = changedBy === 'operators' && byName === true && isOld !== true;
+export function outgrownExpect({ size, changedBy, byName }: ClusterPlan): number | null {
+  const hasName = changedBy === 'operators' && byName === true;
   return hasName && size >= 3 ? Math.floor((size - 1) / 2) : null;
 }
 

@@ -69,8 +69,7 @@ export class Operators implements OperatorActions {
   empty({ nodes, forMs }: FaultOf<'emptied-disk'>): void {
     const chosen = new Set<SimulatedNode>();
     for (const node of nodes.flatMap((target) => this.#world.find(target) ?? [])) {
-      // A node of release 0.1.0 would not detect the wipe, and would vote as if nothing had happened.
-      const isMember = this.#hostPlan(node).wanted && node.state !== 'refused' && !node.isOldRelease;
+      const isMember = this.#hostPlan(node).wanted && node.state !== 'refused';
       if (isMember && this.#canLose(node, chosen)) chosen.add(node);
     }
     for (const node of chosen) {
@@ -330,8 +329,6 @@ export class Operators implements OperatorActions {
       });
     const { usual } = this.#hostPlan(node);
     node.replaceDisk(null);
-    // A new node gets the current release.
-    node.isOldRelease = false;
     node.launch = usual;
     this.#world.scheduler.schedule(afterMs, () => node.start());
     if (isInvited(usual)) this.#inviteLater(node, usual.as, replaced);
@@ -349,9 +346,7 @@ export class Operators implements OperatorActions {
   }
 
   isMember(node: SimulatedNode): boolean {
-    return (
-      this.#hostPlan(node).wanted && node.hasIntactDisk && node.configuration !== null && !node.isOldRelease
-    );
+    return this.#hostPlan(node).wanted && node.hasIntactDisk && node.configuration !== null;
   }
 
   #canLose(node: SimulatedNode, losing: ReadonlySet<SimulatedNode> = new Set()): boolean {

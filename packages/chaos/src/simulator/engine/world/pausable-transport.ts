@@ -1,4 +1,4 @@
-import type { Message, NodeId, PeerFacts, Transport, TransportHandler } from '@seaworthy/core';
+import type { Message, NodeId, PeerFacts, TransportHandler } from '@seaworthy/core';
 import type { PeerHooks } from '@seaworthy/transport-ws';
 import type { MemoryNetwork, MemoryTransport } from '@seaworthy/transport-ws/testing';
 
@@ -11,8 +11,6 @@ export interface PausableTransportOptions {
   readonly host: NodeId;
   readonly address: string;
   readonly hooks: PeerHooks | null;
-  /** The peers that the node knows at startup. */
-  readonly peers: readonly NodeId[];
   readonly network: MemoryNetwork;
   readonly loop: EventLoop;
   /** Called before the node sends a message that is a trigger point for faults. */
@@ -37,14 +35,14 @@ export class PausableTransport {
   readonly #loop: EventLoop;
   readonly #onMoment: (moment: Moment) => void;
 
-  constructor({ id, host, address, hooks, peers, network, loop, onMoment }: PausableTransportOptions) {
+  constructor({ id, host, address, hooks, network, loop, onMoment }: PausableTransportOptions) {
     this.#loop = loop;
     this.#onMoment = onMoment;
     this.#hooks = hooks;
     this.#transport = network.transport(host, {
       address,
       // As with the socket transport, unknown peers are refused.
-      knows: peers,
+      knows: [],
       isAwake: () => !loop.isPaused,
       ...(hooks === null ? {} : this.#guard(hooks)),
     });
@@ -135,20 +133,5 @@ export class PausableTransport {
 
   close(): Promise<void> {
     return this.#transport.close();
-  }
-
-  /**
-   * The subset of the transport that release 0.1.0 had. It supports no peer requests, and talks only to configured
-   * peers.
-   */
-  get released(): Transport {
-    return {
-      start: (handler) => this.start(handler),
-      send: this.send,
-      sendSnapshot: this.sendSnapshot,
-      setPeers: this.setPeers,
-      peerFacts: this.peerFacts,
-      close: () => this.close(),
-    };
   }
 }

@@ -56,8 +56,7 @@ export interface ProcessOptions extends LaunchOptions, RaftOptions {
   readonly watchSteps: (begin: NodeInspection) => StepWatch;
   readonly clock: Clock;
   readonly random: SeededRandom;
-  /** For a node of release 0.1.0, the storage has no `note` method. */
-  readonly openStorage: () => Promise<Omit<Storage, 'note'> & Partial<Pick<Storage, 'note'>>>;
+  readonly openStorage: () => Promise<Storage>;
   readonly onEvent: (event: NodeEvent) => void;
   /**
    * Called when the process cannot continue. A `MembershipError` counts as a refusal to run, which the operators react

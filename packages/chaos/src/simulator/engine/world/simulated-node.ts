@@ -98,8 +98,6 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
   damaged = false;
   /** Whether the disk was copied or is an old copy, so that peers may reject the node. */
   isSuspect = false;
-  /** Whether the node runs release 0.1.0, which stored no membership data outside the log. */
-  isOldRelease = false;
   /** Whether the disk is suspect and no leader has accepted the node since. */
   awaitsAdmission = false;
   /** Whether the storage has reported a damaged log since the server was last started. */
@@ -258,10 +256,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
       watchSteps: (begin) => this.#follow(begin),
       clock,
       random,
-      openStorage: async () => {
-        const { note, ...storage } = await this.#openStorage(name, clock, random);
-        return this.isOldRelease ? storage : { ...storage, note };
-      },
+      openStorage: () => this.#openStorage(name, clock, random),
       // The process may have ended within the step that emitted this event.
       onEvent: (event) => {
         if (!loop.isClosed) onEvent(event);
@@ -272,7 +267,7 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
       // As the daemon does, a process ends when its cluster removes it.
       ...(plan.changedBy === 'operators' ? { onRemoved: () => this.#onRemoved(loop) } : {}),
     };
-    const inMemory = (hooks: PeerHooks | null): Transport => this.#createTransport(launch, loop, hooks);
+    const inMemory = (hooks: PeerHooks | null): Transport => this.#createTransport(loop, hooks);
     return {
       name,
       host,
@@ -284,13 +279,12 @@ export class SimulatedNode<Process extends SimulatedProcess = SimulatedProcess> 
     };
   }
 
-  #createTransport(launch: LaunchMode, loop: EventLoop, hooks: PeerHooks | null): Transport {
+  #createTransport(loop: EventLoop, hooks: PeerHooks | null): Transport {
     const { network, onMoment } = this.#options;
     const [id, { host }] = [this.#name, this];
-    const peers = this.isOldRelease && 'members' in launch ? launch.members : [];
     const address = addressOf(host);
-    this.#transport = new PausableTransport({ id, host, address, hooks, peers, network, loop, onMoment });
-    return this.isOldRelease ? this.#transport.released : this.#transport;
+    this.#transport = new PausableTransport({ id, host, address, hooks, network, loop, onMoment });
+    return this.#transport;
   }
 
   async #openStorage(name: NodeId, clock: ProcessClock, random: SeededRandom): Promise<Storage> {

@@ -179,7 +179,6 @@ export class StaleDisks {
   #isFullyConnected(away?: SimulatedNode): boolean {
     const { leader, nodes } = this.#world;
     const configuration = leader?.configuration;
-    if (nodes.some(({ isOldRelease }) => isOldRelease)) return false;
     if (leader === undefined || !configuration?.isCommitted || this.#hasCuts() || this.isPending)
       return false;
     const members: readonly string[] = membersOf(configuration.configuration);

@@ -196,8 +196,6 @@ export class World<
     this.nodes = hostsTo(plan.size + plan.spares).map((host, position) =>
       this.#makeNode({ number: position + 1, host, launch: this.#launchOf(host) }),
     );
-    // Spare nodes that join with the current release's commands never run the old release.
-    for (const node of this.nodes) node.isOldRelease = plan.isOld === true && node.launch !== null;
     const { minDelayMs, maxDelayMs, loss, duplication, reordering } = plan.link;
     this.setLinks({
       minDelayMs,
@@ -236,10 +234,10 @@ export class World<
 
   #launchOf(host: NodeId): LaunchMode | null {
     const { founders } = this;
-    const { size, changedBy, byName, isOld } = this.plan;
+    const { size, changedBy, byName } = this.plan;
     if (!founders.includes(host))
       return changedBy === 'operators' ? null : { type: 'waits', members: founders };
-    return byName === true && isOld !== true
+    return byName === true
       ? { type: 'found', expect: size, at: founders }
       : { type: 'listed', members: founders };
   }
