@@ -33,5 +33,3 @@ export { KvStateMachine } from './machine/kv-state-machine.ts';
 export type { StateLayout } from './machine/state-layout.ts';
 export type { Settings } from './machine/entries/settings.ts';
 export { SnapshotError } from './machine/snapshot/snapshot-records.ts';
-
-export * from './deprecated.ts';

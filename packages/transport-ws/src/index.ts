@@ -5,7 +5,6 @@
  */
 export { formatAddress, type HostAndPort } from './address.ts';
 export type { TransportTls } from './connection/tls.ts';
-export type { Objection } from './deprecated.ts';
 export { TransportError, type TransportErrorCode } from './errors.ts';
 export type { PeerHooks, PeerRejection } from './hooks.ts';
 export { DEFAULT_TRANSPORT_LIMITS, type TransportLimits } from './limits.ts';

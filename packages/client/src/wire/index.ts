@@ -105,7 +105,6 @@ export {
 } from './plain.ts';
 export { Session } from './session.ts';
 export { decodeTrace, encodeTrace, TRACE_BYTES, traceIn, type TraceContext } from './trace.ts';
-export * from './deprecated.ts';
 export { isInQueue, numberOfLease } from './lease-ids.ts';
 export { InterceptorChain } from '../util/interceptor-chain.ts';
 export { Slab } from '../util/slab.ts';

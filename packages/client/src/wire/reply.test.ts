@@ -84,6 +84,13 @@ describe('a refusal', () => {
     });
   });
 
+  it('has its exact code if the server sends one, as servers of 0.6.0 do', () => {
+    const json = Buffer.from(JSON.stringify({ code: 'invalid_request', exactCode: 'refused' }));
+    expect(decodeReply(new Uint8Array([1, 0, 0, 0, ...json]))).toMatchObject({
+      refusal: { code: 'refused' },
+    });
+  });
+
   it('is retryable only for the codes that make another attempt safe', () => {
     const safe = ERROR_CODES.filter((code) =>
       isRefusalRetryable({ code, message: '', leader: null, leaderUrl: null }),

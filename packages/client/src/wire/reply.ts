@@ -174,7 +174,7 @@ function decodeRefusal(bytes: Uint8Array): ErrorReply {
     throw new WireError('invalid_request', 'a refusal carries JSON');
   }
   const fields = (typeof parsed === 'object' && parsed !== null ? parsed : {}) as Record<string, unknown>;
-  // A server sends a newer code as `exactCode`, beside a `code` that the clients of every release know.
+  // Some servers send the code as `exactCode`, beside a more general `code`.
   const find = (name: string): ErrorCode | undefined => ERROR_CODES.find((known) => known === fields[name]);
   const code = find('exactCode') ?? find('code');
   const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);

@@ -74,16 +74,6 @@ export class ConnectionLimiter {
     this.#leaving.delete(tracked);
   }
 
-  /** @deprecated Use `markClosing`. */
-  leaves(tracked: TrackedConnection): void {
-    this.markClosing(tracked);
-  }
-
-  /** @deprecated Use `release`. */
-  leave(tracked: TrackedConnection): void {
-    this.release(tracked);
-  }
-
   /**
    * `sparesUpgraded` excludes upgraded connections from eviction. A client of the native protocol or of gRPC has only
    * one connection, and would not be able to open another.

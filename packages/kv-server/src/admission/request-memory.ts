@@ -157,16 +157,6 @@ export class RequestMemory {
     if (!this.#budget.passes(bytes)) await new Promise<void>((resolve) => this.#budget.later(bytes, resolve));
   }
 
-  /** @deprecated Use {@link RequestMemory.hasCapacity}. */
-  hasRoom(bytes: number, had = 0): boolean {
-    return this.hasCapacity(bytes, had);
-  }
-
-  /** @deprecated Use {@link RequestMemory.throttle}. */
-  turnFor(bytes: number): Promise<void> {
-    return this.throttle(bytes);
-  }
-
   /** Calls `attempt` whenever memory may have become free, until it returns true. */
   retry(attempt: () => boolean): void {
     this.#waiting.push(attempt);

@@ -162,15 +162,6 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--advertise-peers=b:1'] }).advertisePeers).toEqual({ host: 'b', port: 1 });
   });
 
-  it('lowers the default key and value sizes if they would not fit into a frame', () => {
-    expect(good().limits).toMatchObject({ keyBytes: 65_536, valueBytes: 1_572_864 });
-    expect(good({ argv: ['--max-frame-bytes=2200000'] }).limits).toMatchObject({
-      keyBytes: 4096,
-      valueBytes: 1_048_576,
-    });
-    expect(good({ argv: ['--max-value-bytes=2090000'] }).limits).toMatchObject({ keyBytes: 4096 });
-  });
-
   it('leaves the history settings at their defaults unless they are set', () => {
     expect(Object.keys(good().settings)).not.toContain('historyBytes');
     const argv = ['--history-ms=60000', '--history-bytes', '0', '--max-store-bytes=1000000'];
@@ -263,6 +254,11 @@ describe('readConfiguration', () => {
       'an election without patience',
       { argv: ['--election-timeout-ms=150'] },
       /^election-timeout-ms: expected at least twice/,
+    ],
+    [
+      'frames too small for the default sizes of a key and a value',
+      { argv: ['--max-frame-bytes=2200000'] },
+      /^max-frame-bytes: expected room.*lower --max-key-bytes or --max-value-bytes/,
     ],
     [
       'frames too small for a request',

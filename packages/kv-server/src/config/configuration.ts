@@ -35,7 +35,6 @@ import {
 import { path, type Members } from './option-types.ts';
 import { Reading } from './reading.ts';
 import { readFirstAccess } from './root-password.ts';
-import { defaultSizes, frameBytesFor } from './request-sizes.ts';
 import { configurationSchema, type OptionName, type Options } from './schema.ts';
 import { urlWarnings } from './url-warnings.ts';
 
@@ -215,22 +214,7 @@ function readAll(reading: Reading, { hostname, memoryBytes }: ConfigurationInput
   const buffers = values['memory-bytes'] === undefined ? null : buffersFor(values['memory-bytes']);
   reading.read('max-request-memory-bytes', buffers?.maxRequestMemoryBytes.toString());
   reading.read('max-log-memory-bytes', buffers?.maxLogMemoryBytes.toString());
-  readSizes(reading);
   for (const name of Object.keys(shape) as OptionName[]) reading.read(name);
-}
-
-function readSizes(reading: Reading): void {
-  for (const name of ['max-key-bytes', 'max-value-bytes'] as const)
-    if (reading.isGiven(name)) reading.read(name);
-  reading.read('max-frame-bytes');
-  const {
-    'max-key-bytes': keyBytes,
-    'max-value-bytes': valueBytes,
-    'max-frame-bytes': frame = 0,
-  } = reading.values;
-  const sizes = defaultSizes(frame, keyBytes, valueBytes);
-  reading.read('max-key-bytes', sizes.keyBytes);
-  reading.read('max-value-bytes', sizes.valueBytes);
 }
 
 /** The members that `--cluster` lists, or undefined if `--cluster` is a DNS name. */
@@ -243,6 +227,9 @@ function hasOthers(values: Partial<Options>): boolean {
   const isAlone = (membersIn(values)?.size ?? 2) < 2;
   return !isAlone || values.join !== undefined || values['wait-to-be-added'] === true;
 }
+
+/** The size of a frame's own header plus the headers of one request. */
+const FRAME_OVERHEAD_BYTES = 64;
 
 function checkTogether(reading: Reading): void {
   const { values } = reading;
@@ -274,11 +261,12 @@ function checkTogether(reading: Reading): void {
     );
   const { 'max-key-bytes': key, 'max-value-bytes': value, 'max-frame-bytes': frame } = values;
   if (key === undefined || value === undefined || frame === undefined) return;
-  const needed = frameBytesFor({ keyBytes: key, valueBytes: value });
+  // The largest request is a compare-and-set.
+  const needed = key + 2 * value + FRAME_OVERHEAD_BYTES;
   if (frame < needed)
     reading.complain(
       'max-frame-bytes',
-      `expected room for a key and two values, ${needed} bytes, got ${frame}`,
+      `expected room for a key and two values, ${needed} bytes, got ${frame}; raise it, or lower --max-key-bytes or --max-value-bytes`,
     );
 }
 

@@ -20,5 +20,3 @@ export { hrefOf, navigate, route, view, type Route } from './router.ts';
 export { isFile, moment, shown } from './state.ts';
 export * from './ui/index.ts';
 export type { View } from './view.ts';
-
-export * from './deprecated.ts';

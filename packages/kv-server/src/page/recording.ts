@@ -59,11 +59,6 @@ export class Recording {
     return (this.#formatted ??= formatAll(this.#raw, this.#notes));
   }
 
-  /** @deprecated Use {@link Recording.formatted}. */
-  get told(): readonly FormattedEvent[] {
-    return this.formatted;
-  }
-
   get from(): number {
     return this.#frames[0]?.at ?? 0;
   }

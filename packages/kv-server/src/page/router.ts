@@ -14,9 +14,6 @@ export const route: ReadonlySignal<Route> = current;
  */
 export const view = signal('Overview');
 
-/** Former names of views from earlier releases, which `view` still accepts. */
-const RENAMED: Readonly<Record<string, string>> = { Now: 'Overview', Data: 'Keys', Admin: 'Members' };
-
 let readLocation = (): void => undefined;
 
 /**
@@ -32,8 +29,7 @@ export function navigate(path: string, params: Route['params'] = {}, { replace =
 
 /** Keeps the address bar, {@link route} and {@link view} in step. An unknown path shows the default view. */
 export function startRouter(views: readonly [View, ...View[]]): void {
-  const named = (wanted: string): View | undefined =>
-    views.find(({ name }) => name === wanted) ?? views.find(({ name }) => name === RENAMED[wanted]);
+  const named = (wanted: string): View | undefined => views.find(({ name }) => name === wanted);
   const home = named(view.peek()) ?? views[0];
   readLocation = () => {
     const { path, params } = parseRoute(location.hash);

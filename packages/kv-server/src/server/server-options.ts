@@ -36,6 +36,7 @@ import type { AuditOptions } from '../service/auth/audit.ts';
 import { checkInterceptors, type ServerInterceptor } from '../service/intercept/interceptor.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
+import { refuseRenamedOptions } from '../util/renamed-options.ts';
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
@@ -194,8 +195,6 @@ export interface KvServerOptions extends EngineOptions {
   readonly createTransport?: (hooks: PeerHooks | null) => Transport;
   /** Default: HTTP and WebSockets on {@link KvServerOptions.listenClients}. */
   readonly openApis?: (native: NativeApi) => Promise<ClientApis>;
-  /** @deprecated Use {@link KvServerOptions.openApis}. */
-  readonly openDoors?: (native: NativeApi) => Promise<ClientApis>;
   /** Receives every event of the Raft node, in order. */
   readonly onEvent?: (event: NodeEvent) => void;
   readonly onWarning?: (warning: Warning) => void;
@@ -209,8 +208,6 @@ export interface KvServerOptions extends EngineOptions {
    * chance to contact it. Default 0.
    */
   readonly peerDetectionMs?: number;
-  /** @deprecated Use {@link KvServerOptions.peerDetectionMs}. */
-  readonly knockMs?: number;
   /**
    * Called when the node cannot continue, such as after a failed sync. The process should end, because what is in
    * memory may not be on disk.
@@ -250,8 +247,6 @@ type OptionalParts =
   | 'openStorage'
   | 'createTransport'
   | 'openApis'
-  | 'openDoors'
-  | 'knockMs'
   | 'listenHealth'
   | 'healthSocket'
   | 'listenLines'
@@ -266,6 +261,7 @@ const DEFAULT_MAX_CONNECTIONS = 10_000;
 export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
+  refuseRenamedOptions(options, { openDoors: 'openApis', knockMs: 'peerDetectionMs' });
   const limits = options.limits ?? DEFAULT_LIMITS;
   const { memoryBytes } = options;
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);
@@ -291,8 +287,7 @@ export function completeOptions(options: KvServerOptions): CompleteOptions {
     shutdownDelayMs: 0,
     shutdownWaitMs: 0,
     joinAs: 'voter',
-    peerDetectionMs: options.knockMs ?? 0,
-    ...(options.openDoors === undefined ? {} : { openApis: options.openDoors }),
+    peerDetectionMs: 0,
     scrubEveryMs: DEFAULT_SCRUB_EVERY_MS,
     compareEveryMs: DEFAULT_COMPARE_EVERY_MS,
     layout: {},

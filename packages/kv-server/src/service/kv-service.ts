@@ -13,6 +13,7 @@ import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
 import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
+import { refuseRenamedOptions } from '../util/renamed-options.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import { admitCommand } from './admit-command.ts';
 import { isAdvertised } from './advertised-address.ts';
@@ -22,7 +23,6 @@ import { createAuth } from './auth/create-auth.ts';
 import { judgeWrite } from './auth/judge-write.ts';
 import type { Privileges } from './auth/privileges.ts';
 import { whyTooLong } from './command-length.ts';
-import { DeprecatedMethods } from './deprecated-methods.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
@@ -55,7 +55,7 @@ export const DEFAULT_MAX_IN_FLIGHT = 131_072;
  * Executes encoded commands. Every API calls this service, so that all requests are parsed, limited and authorised in
  * the same way.
  */
-export class KvService extends DeprecatedMethods {
+export class KvService {
   readonly limits: Limits;
   /** The memory budget from which the APIs reserve memory for their requests. */
   readonly memory: RequestMemory;
@@ -99,7 +99,7 @@ export class KvService extends DeprecatedMethods {
   #stopping = false;
 
   constructor(options: KvServiceOptions) {
-    super();
+    refuseRenamedOptions(options, { passOn: 'forwardWrites' });
     this.limits = options.limits;
     this.#options = options;
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;
@@ -455,8 +455,7 @@ export class KvService extends DeprecatedMethods {
   }
 
   #whyNoWrites(forwardWrites: boolean): ErrorReply | null {
-    if (this.#leads || forwardWrites || (this.#options.forwardWrites ?? this.#options.passOn) === true)
-      return null;
+    if (this.#leads || forwardWrites || this.#options.forwardWrites === true) return null;
     return notLeading(this.#leader, this.#options.findUrl);
   }
 

@@ -65,6 +65,4 @@ export interface KvServiceOptions {
    * for it.
    */
   readonly forwardWrites?: boolean;
-  /** @deprecated Use {@link KvServiceOptions.forwardWrites}. */
-  readonly passOn?: boolean;
 }

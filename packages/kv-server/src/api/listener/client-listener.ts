@@ -70,8 +70,6 @@ export interface ClientListenerOptions {
   readonly clock?: Clock;
   /** Schedules the requests of heavy clients. Default: the clock, without throttling. */
   readonly scheduler?: Scheduler;
-  /** @deprecated Use {@link ClientListenerOptions.scheduler}. */
-  readonly backlog?: Scheduler;
   /** Default: no encryption. */
   readonly tls?: ListenerTls | undefined;
 }
@@ -147,11 +145,6 @@ export class ClientListener implements ClientApis {
     return this.#acceptor?.limiter ?? null;
   }
 
-  /** @deprecated Use {@link ClientListener.limiter}. */
-  get places(): ConnectionLimiter | null {
-    return this.limiter;
-  }
-
   get turnedAway(): number {
     return this.#acceptor?.turnedAway ?? 0;
   }
@@ -215,14 +208,7 @@ export class ClientListener implements ClientApis {
 
 /** Listens for clients. Rejects with the errors of `net.Server`, such as `EADDRINUSE`. */
 export async function listenForClients(options: ClientListenerOptions): Promise<ClientListener> {
-  const {
-    host,
-    port,
-    native,
-    maxConnections,
-    clock = systemClock,
-    scheduler = options.backlog ?? clock,
-  } = options;
+  const { host, port, native, maxConnections, clock = systemClock, scheduler = clock } = options;
   const acceptor = new Acceptor(clock, maxConnections, native.memoryGuard);
   const listen = requestListener((request, bindings) => options.fetch(request, bindings));
   const unreadBodies = new UnreadBodies(clock, scheduler);

@@ -8,6 +8,7 @@ import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { refuseRenamedOptions } from '../../util/renamed-options.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { EtcdHealth } from '../etcd/health.ts';
 import type { Method } from '../grpc/method.ts';
@@ -33,8 +34,6 @@ export interface HttpApiOptions {
   readonly changeMembers?: ChangeMembers;
   /** Fetches the status of each member. Default: no member status route. */
   readonly probes?: () => readonly NodeProbe[];
-  /** @deprecated Use {@link HttpApiOptions.probes}. */
-  readonly sights?: () => readonly NodeProbe[];
   /** Manages users, roles and tokens. Default: no access control routes. */
   readonly accounts?: Accounts;
   /** Serves backups. Default: no backup routes. */
@@ -57,21 +56,22 @@ export interface HttpApiOptions {
 const descriptions = new Map<string, string>();
 
 /** The HTTP API as a Hono application. */
-export function createHttpApi({
-  service,
-  operations,
-  changeMembers,
-  sights,
-  probes = sights,
-  accounts,
-  backups,
-  etcd,
-  etcdHealth,
-  live,
-  onInternal,
-  watchers = watchSlots(),
-  clock = systemClock,
-}: HttpApiOptions): OpenAPIHono {
+export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
+  refuseRenamedOptions(options, { sights: 'probes' });
+  const {
+    service,
+    operations,
+    changeMembers,
+    probes,
+    accounts,
+    backups,
+    etcd,
+    etcdHealth,
+    live,
+    onInternal,
+    watchers = watchSlots(),
+    clock = systemClock,
+  } = options;
   const router = new Router();
   let describing: Promise<string> | null = null;
   addKvRoutes(router, service);

@@ -9,8 +9,6 @@ export interface LiveFeedOptions {
   readonly clock: Clock;
   /** One probe for each known node, including this one. Default: none. */
   readonly probes?: () => readonly NodeProbe[];
-  /** @deprecated Use {@link LiveFeedOptions.probes}. */
-  readonly sights?: () => readonly NodeProbe[];
   /** Whether the server is stopping, which disconnects all viewers. */
   readonly isOver: () => boolean;
 }
@@ -136,7 +134,7 @@ export class LiveFeed {
   }
 
   #begin(): void {
-    const all = this.#options.probes?.() ?? this.#options.sights?.() ?? [];
+    const all = this.#options.probes?.() ?? [];
     this.#round = all.map(({ node }) => node);
     // A slow node is not polled again until it has responded.
     for (const probe of all) if (!this.#open.has(probe.node)) void this.#probe(probe);

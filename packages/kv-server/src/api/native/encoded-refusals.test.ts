@@ -1,10 +1,11 @@
+import { decodeReply } from '@seaworthy/client/wire';
 import { expect, it } from 'vitest';
 
 import { refusal } from '../../service/refusals.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 
-it('a refusal caused by the CORRUPT alarm has a code that clients of release 0.1.0 know', () => {
-  const encode = (code: 'store_corrupt' | 'permission_denied'): Uint8Array =>
-    new EncodedRefusals().encode(refusal(code, 'the alarm CORRUPT'));
-  expect(encode('store_corrupt')).toEqual(encode('permission_denied'));
+it.each(['store_corrupt', 'refused'] as const)('the refusal %s is sent under its own code', (code) => {
+  const bytes = new EncodedRefusals().encode(refusal(code, 'no'));
+  expect(decodeReply(bytes)).toMatchObject({ ok: false, refusal: { code } });
+  expect(Buffer.from(bytes).toString()).toContain(`"code":"${code}"`);
 });

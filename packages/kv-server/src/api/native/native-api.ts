@@ -16,6 +16,7 @@ import { TickBudget } from '../../admission/tick-budget.ts';
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { remoteOf } from '../../util/remote-address.ts';
+import { refuseRenamedOptions } from '../../util/renamed-options.ts';
 import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
@@ -35,8 +36,6 @@ export interface NativeApiOptions {
   readonly welcome: () => Omit<Welcome, 'limits' | 'leaderUrl'>;
   /** Called when a connection is closed for a protocol violation. */
   readonly onViolation?: (violation: ProtocolViolation) => void;
-  /** @deprecated Use {@link NativeApiOptions.onViolation}. */
-  readonly onOffence?: (violation: ProtocolViolation) => void;
 }
 
 export interface ProtocolViolation {
@@ -59,6 +58,7 @@ export class NativeApi {
   #closing = false;
 
   constructor(options: NativeApiOptions) {
+    refuseRenamedOptions(options, { onOffence: 'onViolation' });
     this.#options = options;
     this.#redirects = new RecentRedirects(options.clock);
     this.#budget = new TickBudget(options.service.bulkThrottle, REQUESTS_PER_TICK);
@@ -132,7 +132,7 @@ export class NativeApi {
   }
 
   #serve(socket: ClientSocket, outside: string | null, caller: Caller): NativeConnection {
-    const { service, clock, welcome, onViolation = this.#options.onOffence } = this.#options;
+    const { service, clock, welcome, onViolation } = this.#options;
     const connection = new NativeConnection({
       socket,
       service,

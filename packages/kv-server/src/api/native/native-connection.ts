@@ -27,7 +27,6 @@ import type { RequestContext } from '../../service/request-context.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
 import { CLOSE } from './close-codes.ts';
-import { DeprecatedMembers } from './deprecated-members.ts';
 import { EncodedRefusals } from './encoded-refusals.ts';
 import { endOfFrame, partsOf, REQUESTS_PER_PART } from './frame-parts.ts';
 import { OpenWatches } from './open-watches.ts';
@@ -103,7 +102,7 @@ export interface NativeConnectionOptions {
  * Backpressure keeps a slow reader from exhausting memory: as unsent replies grow, the connection is paused,
  * then its gets are refused, and finally it is closed.
  */
-export class NativeConnection extends DeprecatedMembers {
+export class NativeConnection {
   readonly #options: NativeConnectionOptions;
   readonly #refusals = new EncodedRefusals();
   readonly #backpressure = new Semaphore(() => this.#unsentBytes() < PAUSE_BYTES);
@@ -141,7 +140,6 @@ export class NativeConnection extends DeprecatedMembers {
   #isBackingOff = false;
 
   constructor(options: NativeConnectionOptions) {
-    super();
     this.#options = options;
     this.#lastAliveAt = options.clock.monotonicNow();
     const { socket, welcome, forwardWrites, onClose } = options;

@@ -95,18 +95,6 @@ describe('the context of a request', () => {
     clock.runDeferred();
     expect(codes).toEqual(['unauthenticated', 'ok']);
   });
-
-  it('can still be given as the arguments of the deprecated methods', async () => {
-    const { service, clock, codeOf } = await setUp();
-    const codes: string[] = [];
-    const respond = (reply: Reply): void => void codes.push(codeOf(reply));
-    service.handle(write(), respond, false, true, undefined, caller());
-    service.handle(write(), respond);
-    clock.runDeferred();
-    service.watch(watched(), respond, alwaysWritable, caller());
-    service.watch(watched(), respond, alwaysWritable);
-    expect(codes).toEqual(['unauthenticated', 'ok', 'unauthenticated', 'ok']);
-  });
 });
 
 describe('access control', () => {
