@@ -81,7 +81,7 @@ export const LAYERS = {
     'options.ts',
     'system',
     'errors.ts',
-    'wire',
+    ['wire', 'text'],
     'util',
   ],
   chaos: [

@@ -37,7 +37,7 @@ describe('seaworthy, as a process', () => {
     const script = `exec "$@" --endpoints 127.0.0.1:1 put "$(printf 'caf\\351')" v`;
     const command = new TestProcess('sh', ['-c', script, 'sh', process.execPath, ...CLI], { stdio: 'pipe' });
     expect(await command.exited()).toBe(2);
-    expect(command.stderr).toContain('argument 4 has the byte 0xE9');
+    expect(command.stderr).toContain('argument 4 has bytes that are not UTF-8');
   });
 
   it.runIf(process.platform === 'linux')(

@@ -5,4 +5,7 @@
  * @packageDocumentation
  */
 export { Histogram } from './bench/histogram.ts';
-export { nearest } from './util/nearest.ts';
+export { secretIn } from './text/secret.ts';
+export { EncodingError, pemIn, toUtf8 } from './text/to-utf8.ts';
+export { isGarbled } from './util/byte-strings.ts';
+export { nearest, suggestionFor } from './util/nearest.ts';

@@ -24,6 +24,7 @@ it.each([
   [{ clock: undefined }, /systemClock/],
   [{ random: Math.random }, /systemRandom/],
   [{ secret: 7 }, /as the secret/],
+  [{ secret: 'half \ud83d' }, /lone surrogates/],
   [{ tls: { cert: '', key: '' } }, /server, client/],
   [{ judge: true }, /judge/],
 ])('the transport refuses the option %o', (options, message) => {

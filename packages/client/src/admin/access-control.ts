@@ -1,6 +1,7 @@
+import { invalidArgument } from '../errors.ts';
 import type { CallOptions, Settings } from '../options.ts';
 import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
-import { warn } from '../system/warn.ts';
+import { isGarbled } from '../util/byte-strings.ts';
 import { JsonApi, type JsonCall } from './http/json-api.ts';
 import type { JsonFields } from './http/json-fields.ts';
 
@@ -137,9 +138,10 @@ export class AccessControl {
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
     this.#warn('setUser', options, 'password', 'roles', 'when');
     const { password, roles, when } = options;
-    // Warn instead of refusing, because such a password works: it is encoded to the same UTF-8 bytes at each login.
-    if (/\p{Surrogate}/u.test(password ?? ''))
-      warn('SEAWORTHY_LONE_SURROGATE', 'the password has a lone surrogate, which counts as U+FFFD');
+    if (isGarbled(password ?? ''))
+      throw invalidArgument(
+        'a password must not have U+FFFD or a lone surrogate, since other passwords would match it',
+      );
     await this.#request({ method: 'POST', path: 'users', body: { name, password, roles, when } }, options);
   }
 

@@ -119,10 +119,18 @@ it('every byte of a binary backup key is significant, and a text key works as by
   expect(await read(KEY)).toContain('first');
 });
 
-it('a binary key opens a backup that was encrypted with the same key read as text', async () => {
-  await write(Buffer.from(BINARY_KEY).toString('utf8'));
-  expect(await read(BINARY_KEY)).toContain('first');
-  expect(await BackupWriter.resume(file, BINARY_KEY)).toBeNull();
+it('a key file opens its backup whatever its byte order mark and line ending are', async () => {
+  await write(Buffer.from(`\uFEFF${KEY}\r\n`));
+  expect(await read(KEY)).toContain('first');
+});
+
+it('a binary key that was decoded as text encrypts no backup that other keys would open', async () => {
+  const decoded = Buffer.from(BINARY_KEY).toString('utf8');
+  await expect(write(decoded)).rejects.toThrow(/pass the bytes/);
+  await expect(write(`${KEY}\ud800`)).rejects.toThrow(/lone surrogate/);
+  await write(Buffer.from(decoded));
+  await expect(read(BINARY_KEY)).rejects.toThrow(/key is wrong/);
+  expect(await read(Buffer.from(decoded))).toContain('first');
 });
 
 it('a backup that release 0.1.0 encrypted with a binary key can be opened, but not resumed', async () => {

@@ -3,8 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 
 import { BackupError } from './backup-error.ts';
 import { notABackup } from './not-a-backup.ts';
-import { headerIn, headerLine } from './backup-header.ts';
-import { checkKey, cipherKeyOf, isBinary } from './backup-key.ts';
+import { checkKey, cipherKeyOf, headerIn, headerLine, isWeakKey } from './backup-header.ts';
 import type { BackupHeader, BackupKey } from './backup-types.ts';
 
 /*
@@ -58,16 +57,14 @@ class FrameCipher {
   #number = 0;
 
   constructor(line: Buffer, passphrase: BackupKey | null) {
-    const {
-      header: { salt },
-      hasBinaryKey,
-    } = headerIn(line);
+    const read = headerIn(line);
+    const { salt } = read.header;
     this.#header = line;
     if (salt !== null && passphrase === null)
       throw new BackupError('the backup is encrypted, and no key was given');
     if (salt === null && passphrase !== null)
       throw new BackupError('the backup is not encrypted, but a key was given');
-    this.#key = salt === null || passphrase === null ? null : cipherKeyOf(passphrase, salt, hasBinaryKey);
+    this.#key = salt === null || passphrase === null ? null : cipherKeyOf(passphrase, salt, read);
   }
 
   close(bytes: Uint8Array): Buffer {
@@ -134,7 +131,7 @@ export class BackupWriter {
     if (passphrase !== null) checkKey(passphrase);
     const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
     const header: BackupHeader = { ...about, salt };
-    const line = headerLine(header, isBinary(passphrase));
+    const line = headerLine(header);
     const frames = new FrameCipher(line, passphrase);
     const file = await open(path, 'w', 0o600);
     await file.writeFile(Buffer.concat([Buffer.from(MAGIC), line]));
@@ -220,9 +217,9 @@ class BackupReader {
     this.#line = line;
     this.#passphrase = passphrase;
     this.position = position;
-    const { header, hasBinaryKey } = headerIn(line);
-    this.header = header;
-    this.hasWeakKey = !hasBinaryKey && isBinary(passphrase);
+    const read = headerIn(line);
+    this.header = read.header;
+    this.hasWeakKey = isWeakKey(passphrase, read);
     this.#frames = new FrameCipher(line, passphrase);
   }
 
@@ -285,8 +282,7 @@ export async function readBackupHeader(path: string): Promise<BackupHeader> {
 export interface OpenBackup {
   readonly header: BackupHeader;
   /**
-   * True if the backup was encrypted with a binary key that was read as text, as release 0.1.0 did. Other keys may then
-   * open the backup too.
+   * True if the backup was encrypted with a binary key that was read as text. Other keys may then open the backup too.
    */
   readonly hasWeakKey: boolean;
   /**

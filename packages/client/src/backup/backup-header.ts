@@ -1,22 +1,28 @@
-import { createHash } from 'node:crypto';
+/*
+ * The header line of a backup, and the key that it describes. This is the one place that knows their older forms:
+ * - Release 0.1.0 wrote no checksum, and decoded every key file as UTF-8, even a binary one.
+ * - Up to 0.6.0, a program could pass a binary key that it had decoded as UTF-8 itself.
+ *
+ * Decoding gives many binary keys the same text. Such a backup must still open with its key file, so a binary key is
+ * decoded in the same way unless the header has the field `binaryKey`.
+ */
+import { createHash, scryptSync } from 'node:crypto';
 
+import { secretIn } from '../text/secret.ts';
+import { isGarbled } from '../util/byte-strings.ts';
 import { BackupError } from './backup-error.ts';
-import type { BackupHeader } from './backup-types.ts';
+import type { BackupHeader, BackupKey } from './backup-types.ts';
 
 /** A header as it was read. */
 export interface ReadHeader {
   readonly header: BackupHeader;
-  /**
-   * Whether the key was used as raw bytes. False if the key was text, or if a binary key was decoded as UTF-8. Release
-   * 0.1.0 decoded binary keys in that way, and other programs may do so too.
-   */
+  /** Whether a binary key counts byte for byte. */
   readonly hasBinaryKey: boolean;
 }
 
-/**
- * Matches the header's checksum, which is the SHA-256 of the preceding part of the line. The checksum is stored as the
- * last field of the JSON, so that release 0.1.0 can still read the line.
- */
+const KEY_COST = { N: 32_768, r: 8, p: 1, maxmem: 128 * 1_048_576 } as const;
+const MIN_KEY_LENGTH = 16;
+/** Matches the header's last field, which is the SHA-256 of the preceding part of the line. */
 const CHECKSUM = /,"checksum":"([0-9a-f]{64})"\}\n$/;
 const FIELDS: ReadonlySet<string> = new Set<keyof BackupHeader>([
   'cluster',
@@ -29,8 +35,8 @@ const FIELDS: ReadonlySet<string> = new Set<keyof BackupHeader>([
   'salt',
 ]);
 
-export function headerLine(header: BackupHeader, hasBinaryKey = false): Buffer {
-  const fields = JSON.stringify(hasBinaryKey ? { ...header, binaryKey: true } : header).slice(0, -1);
+export function headerLine(header: BackupHeader): Buffer {
+  const fields = JSON.stringify(header.salt === null ? header : { ...header, binaryKey: true }).slice(0, -1);
   return Buffer.from(`${fields},"checksum":"${checksumOf(Buffer.from(fields))}"}\n`);
 }
 
@@ -46,6 +52,28 @@ export function headerIn(line: Buffer): ReadHeader {
   const { checksum: _checksum, binaryKey, ...header } = fields;
   if (!isIntact || !isHeader(header)) throw new BackupError('the header of the backup is damaged');
   return { header, hasBinaryKey: binaryKey === true };
+}
+
+/** Throws {@link BackupError} if a new backup must not be encrypted with this key. */
+export function checkKey(key: BackupKey): void {
+  if (typeof key === 'string' && isGarbled(key))
+    throw new BackupError(
+      'the key has U+FFFD or a lone surrogate, so it has lost bytes; pass the bytes of a key file without decoding them',
+    );
+  if (secretIn(Buffer.from(key)).length < MIN_KEY_LENGTH)
+    throw new BackupError(`expected a key of at least ${MIN_KEY_LENGTH} characters or bytes`);
+}
+
+/** Whether the backup used only a part of this key, so that other keys may open it too. */
+export function isWeakKey(key: BackupKey | null, { hasBinaryKey }: ReadHeader): boolean {
+  return !hasBinaryKey && key !== null && typeof secretIn(Buffer.from(key)) !== 'string';
+}
+
+/** Derives the AES-256 key. */
+export function cipherKeyOf(key: BackupKey, salt: string, read: ReadHeader): Buffer {
+  const bytes = Buffer.from(key);
+  const secret = secretIn(isWeakKey(key, read) ? Buffer.from(bytes.toString()) : bytes);
+  return scryptSync(secret, Buffer.from(salt, 'base64'), 32, KEY_COST);
 }
 
 function checksumOf(bytes: Uint8Array): string {

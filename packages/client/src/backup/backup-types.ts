@@ -10,8 +10,8 @@ export interface BackupHeader {
   /** The release of the server that wrote the state. */
   readonly release: string;
   /**
-   * True if the backup may lack writes that were acknowledged before it began. Absent in backups of
-   * older releases.
+   * True if the backup may lack writes that were acknowledged before it began. A backup without this
+   * field does not say.
    */
   readonly possiblyStale?: boolean;
   /** The server and backup id that the file came from; an interrupted backup resumes there. */

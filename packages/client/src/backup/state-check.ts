@@ -203,7 +203,7 @@ class State {
 
   #end(): void {
     const { keys, ...others } = this.#missing;
-    // In release 0.1.0, a key vanished at its 2^32nd change, but was still included in the count of keys.
+    // Below level 5, a key vanishes at its 2^32nd change, but is still included in the count of keys.
     const mayHaveWrapped = this.#level < 5 ? Math.floor(this.#revision / 2 ** 32) : 0;
     expectValid(keys >= 0 && keys <= mayHaveWrapped, 'it does not have as many keys as it says');
     for (const [name, count] of Object.entries(others))

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import type { ClientOptions } from '../options.ts';
+import { pemIn } from '../text/to-utf8.ts';
 import { UsageError, type CliIo } from './io.ts';
 import { promptPassword } from './password.ts';
 
@@ -37,7 +38,7 @@ export async function accessOf({ tlsDir, user }: AccessFlags, io: CliIo): Promis
 function readTls(directory: string): ClientOptions['tls'] {
   const read = (name: string): string | undefined => {
     try {
-      return readFileSync(join(directory, name), 'utf8');
+      return pemIn(readFileSync(join(directory, name)), name);
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw new UsageError(`cannot read the certificates: ${(error as Error).message}`);

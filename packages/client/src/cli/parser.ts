@@ -1,7 +1,7 @@
 import { Command, CommanderError } from 'commander';
+import { suggestionFor } from '../util/nearest.ts';
 import { EXIT, UsageError, type CliIo, type ExitCode } from './io.ts';
 import type { Printer } from './output/printer.ts';
-import { suggestionFor } from './suggestion.ts';
 
 /** Reports an error and returns its exit code; commander has already printed its own errors. */
 export function codeOf(error: unknown, printer: Printer): ExitCode {

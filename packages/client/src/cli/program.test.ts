@@ -236,12 +236,19 @@ describe('wrong usage', () => {
   it('is reported for a new password that is not UTF-8', async () => {
     const stdin = Buffer.from('geheimes W\xf6rtchen', 'latin1');
     const { code, stderr } = await run({ args: ['user', 'set', 'ada', '--password'], stdin });
-    expect([code, stderr]).toEqual([2, 'error: the password is not UTF-8 (usage)\n']);
+    expect([code, stderr]).toEqual([
+      2,
+      'error: the password is not valid UTF-8 in line 1; save it as UTF-8 (usage)\n',
+    ]);
   });
 
-  it('does not include an argument with a replacement character, which only causes a warning', async () => {
-    const { code, stderr } = await cli('del', 'caf\uFFFD');
-    expect([code, stderr]).toEqual([0, expect.stringMatching(/^warning: argument 2 has .*U\+FFFD/)]);
+  it('is reported for an argument or a password in which Node.js has replaced bytes', async () => {
+    const argument = await cli('del', 'caf\uFFFD');
+    const env = { SEAWORTHY_USER: 'ada', SEAWORTHY_PASSWORD: 'W\uFFFDrtchen' };
+    const password = await run({ args: ['del', 'k'], env });
+    expect([argument.code, password.code, server.received]).toEqual([2, 2, []]);
+    expect(argument.stderr).toMatch(/^error: argument 2 has bytes that are not UTF-8/);
+    expect(password.stderr).toMatch(/^error: SEAWORTHY_PASSWORD has bytes that are not UTF-8/);
   });
 
   it('is reported as JSON with --json', async () => {
@@ -307,7 +314,7 @@ describe('the prompt, fed from a pipe', () => {
     const stdin = Buffer.from('\xef\xbb\xbfput j {"a":1}\r\n# it\'s\r\nput k caf\xe9\r\ngte j\r\n', 'latin1');
     const { code, stderr } = await run({ args: [], stdin });
     expect([code, server.store.text('j'), server.calls.length]).toEqual([2, '{"a":1}', 1]);
-    expect(stderr).toMatch(/^error: line 3: the byte 0xE9 .*\n.*Did you mean get\?/);
+    expect(stderr).toMatch(/^error: line 3 is not valid UTF-8.*\n.*Did you mean get\?/);
   });
 
   it('stops when it reads `exit` or `quit`', async () => {

@@ -7,7 +7,7 @@ import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addCommands } from './commands/index.ts';
 import { examplesOf } from './examples.ts';
-import { checkArguments } from './input/check-arguments.ts';
+import { checkArguments } from './input/text-input.ts';
 import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
 import { codeOf, newProgram, unknownWord } from './parser.ts';
@@ -85,7 +85,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
       exitCode = await runRepl(client, io, printer, givenTimeout());
     });
   try {
-    checkArguments(args, io);
+    checkArguments(args, io.env);
     await program.parseAsync(args, { from: 'user' });
     return exitCode;
   } catch (error) {

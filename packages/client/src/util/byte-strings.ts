@@ -19,3 +19,11 @@ export function binaryString(bytes: Uint8Array): string {
     text += binaryString(bytes.subarray(at, at + CHUNK_BYTES));
   return text;
 }
+
+/**
+ * Whether a text has U+FFFD, which Node.js puts in place of bytes that are not UTF-8, or a lone surrogate, which turns
+ * into U+FFFD when it is encoded. Either way, different inputs end up as the same text.
+ */
+export function isGarbled(text: string): boolean {
+  return /[\uFFFD\p{Surrogate}]/u.test(text);
+}

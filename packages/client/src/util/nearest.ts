@@ -11,6 +11,21 @@ export function nearest(word: string, candidates: readonly string[]): string | u
   return candidates.toSorted((a, b) => score(a) - score(b))[0];
 }
 
+/** The known word that was probably meant by a mistyped or abbreviated `word`; undefined if none is close. */
+export function suggestionFor(word: string, known: readonly string[]): string | undefined {
+  const given = word.toLowerCase();
+  const maxEdits = given.length <= 3 ? 1 : 2;
+  const letters = (text: string): string => [...text].sort().join('');
+  const isClose = (each: string): boolean =>
+    editDistance(given, each) <= maxEdits ||
+    letters(given) === letters(each) ||
+    (given.length > 2 && each.startsWith(given));
+  return nearest(
+    word,
+    known.filter((each) => isClose(each.toLowerCase())),
+  );
+}
+
 /** Levenshtein distance. */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, j) => j);

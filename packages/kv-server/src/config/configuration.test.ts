@@ -9,7 +9,7 @@ interface Given {
   argv?: string[];
   env?: Record<string, string>;
   hostname?: string;
-  files?: Record<string, string>;
+  files?: Record<string, string | Buffer>;
 }
 
 function read({ argv = [], env = {}, hostname = 'host-1', files = {} }: Given = {}) {
@@ -20,7 +20,7 @@ function read({ argv = [], env = {}, hostname = 'host-1', files = {} }: Given = 
     readFile: (path) => {
       const text = files[path];
       if (text === undefined) throw new Error(`ENOENT: no such file, open '${path}'`);
-      return text;
+      return Buffer.from(text);
     },
   });
 }
@@ -180,6 +180,26 @@ describe('readConfiguration', () => {
     expect(good({ argv: [...argv, '--insecure'] }).listenLines).toEqual({ host: '0.0.0.0', port: 7600 });
   });
 
+  it('reads a configuration and a password in marked UTF-16', () => {
+    const marked = (text: string): Buffer => Buffer.from(`\uFEFF${text}\r\n`, 'utf16le');
+    const files = {
+      c: marked('{"data-dir":"données","root-password-file":"p"}'),
+      p: marked('geheimes Wörtchen'),
+    };
+    expect(good({ argv: ['--config=c'], files })).toMatchObject({
+      dataDirectory: 'données',
+      rootPassword: 'geheimes Wörtchen',
+    });
+  });
+
+  it('keeps every byte of a secret that is not UTF-8, and ignores the mark and line ending of one that is', () => {
+    const secretOf = (s: Buffer): Buffer =>
+      Buffer.from(good({ argv: ['--secret-file=s'], files: { s } }).secret ?? '');
+    const binary = Buffer.from('a long passphrase: é\n', 'latin1');
+    expect(secretOf(binary)).toEqual(binary);
+    expect(secretOf(Buffer.from('\uFEFF0123456789abcdef\r\n')).toString()).toBe('0123456789abcdef');
+  });
+
   it('reads the secret from its file', () => {
     const files = { s: '0123456789abcdef\n', short: 'abc' };
     expect(good({ argv: ['--secret-file', 's', '--listen-peers', '0.0.0.0:1'], files }).secret).toBe(
@@ -305,9 +325,21 @@ describe('readConfiguration', () => {
       /\(wrong: h:1 twice\)/,
     ],
     [
-      'a file in UTF-16',
-      { argv: ['--config=c'], files: { c: Buffer.from('\uFEFF{"sync":"each"}', 'utf16le').toString() } },
-      /^c: expected UTF-8, got UTF-16/,
+      'a file in Windows-1252',
+      { argv: ['--config=c'], files: { c: Buffer.from('{\n"data-dir":"données"}', 'latin1') } },
+      /^config: .* c is not valid UTF-8 in line 2/,
+    ],
+    ['a flag with replaced bytes', { argv: ['--data-dir=donn\uFFFDes'] }, /^data-dir: .*not UTF-8/],
+    [
+      'a variable with replaced bytes',
+      { env: { SEAWORTHY_DATA_DIR: 'donn\uFFFDes' } },
+      /^data-dir: .*not UTF-8/,
+    ],
+    ['a misspelt flag', { argv: ['--data-dri=x'] }, /^--data-dri: .*did you mean --data-dir\?/],
+    [
+      'a misspelt name in the file',
+      { argv: ['--config=c'], files: { c: '{"dataDir":"x"}' } },
+      /did you mean data-dir\?/,
     ],
     ['a way to join that is none', { argv: ['--join=a'] }, /^join: expected host:port,/],
     [

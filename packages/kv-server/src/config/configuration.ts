@@ -1,4 +1,5 @@
 import type { NodeId } from '@seaworthy/core';
+import { pemIn, secretIn, toUtf8 } from '@seaworthy/client/text';
 import type { Limits } from '@seaworthy/client/wire';
 import {
   type Address,
@@ -49,6 +50,8 @@ const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
   'SEAWORTHY_PARENT',
 ]);
 const MIN_SECRET_BYTES = 16;
+const BINARY_SECRET =
+  'secret-file: the file is not UTF-8, so every byte of it counts. A node of an older release, which reads the file as text, gets a different secret from it and cannot connect to this one; see the changelog';
 
 /** The validated configuration of a server. */
 export interface Configuration extends EngineOptions, BrowserOptions, OrchestrationConfiguration {
@@ -70,7 +73,7 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   readonly advertiseClients: string;
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
-  readonly secret: string | null;
+  readonly secret: string | Uint8Array | null;
   readonly rootPassword?: string | undefined;
   readonly strictAccess?: boolean | undefined;
   readonly tls?: ClientTls | undefined;
@@ -100,8 +103,8 @@ export interface ConfigurationInput {
   readonly hostname: string;
   /** The memory that the process may use. Default: unknown. */
   readonly memoryBytes?: number;
-  /** Reads a whole text file. Throws if it cannot. */
-  readonly readFile: (path: string) => string;
+  /** Reads a whole file. Throws if it cannot. */
+  readonly readFile: (path: string) => Uint8Array;
 }
 
 export type ConfigurationResult =
@@ -157,6 +160,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
     ...firstAccess,
   };
   warnings.push(...urlWarnings(reading), ...memoryWarnings(configuration));
+  if (secret instanceof Uint8Array) warnings.push(BINARY_SECRET);
   return { ok: true, configuration, effective: reading.effective, warnings };
 }
 
@@ -180,7 +184,7 @@ function readConfigurationFile(
   const file = check('config', fileShape.config, given, mistakes);
   if (typeof file !== 'string') return new Map();
   try {
-    return readFileText(file, readFile(file), shape, mistakes);
+    return readFileText(file, toUtf8(readFile(file), file).toString(), shape, mistakes);
   } catch (error) {
     mistakes.push(`config: cannot read the file: ${reasonOf(error)} (${describeSource(given.source)})`);
     return new Map();
@@ -270,11 +274,11 @@ function checkTogether(reading: Reading): void {
     );
 }
 
-function readSecret(reading: Reading, { readFile }: ConfigurationInput): string | null {
+function readSecret(reading: Reading, { readFile }: ConfigurationInput): Configuration['secret'] {
   const file = reading.values['secret-file'];
   if (file === undefined) return null;
   try {
-    const secret = readFile(file).trim();
+    const secret = secretIn(readFile(file));
     if (Buffer.byteLength(secret) >= MIN_SECRET_BYTES) return secret;
     reading.complain(
       'secret-file',
@@ -301,7 +305,7 @@ function checkTls(reading: Reading): void {
     if (directory === undefined) continue;
     try {
       const verifiesRemote = directory === peers || values['require-client-cert'] === true;
-      if (readCertificates(directory).ca === null && verifiesRemote)
+      if (readCertificates(directory, pemIn).ca === null && verifiesRemote)
         reading.complain(
           name,
           `${directory} has no ca.crt or an empty one; it is needed to verify other certificates`,
@@ -341,7 +345,7 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
   const requireCertificate = options['require-client-cert'];
   const peers = peerTlsDirectory(options);
   const readIn = (from: string) => (): CertificateFiles => ({
-    ...readCertificates(from),
+    ...readCertificates(from, pemIn),
     ciphers: options['tls-ciphers'],
   });
   return {
@@ -350,7 +354,11 @@ function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
   };
 }
 
-function toConfiguration(options: Options, secret: string | null, saysRepair: boolean): Configuration {
+function toConfiguration(
+  options: Options,
+  secret: Configuration['secret'],
+  saysRepair: boolean,
+): Configuration {
   const { cluster, join, 'restore-from': file, 'restore-end-leases': endsLeases } = options;
   // Options that are not set stay absent, so that the leader derives them from the available memory.
   const history: Partial<Settings> = {

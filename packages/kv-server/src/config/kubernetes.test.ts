@@ -6,7 +6,7 @@ const POD = { KUBERNETES_SERVICE_HOST: 'api.invalid', SEAWORTHY_STATEFUL_SET: 'k
 const BY_NAME = ['--cluster', 'kv-peers.invalid'];
 
 function read(argv: readonly string[], env: Record<string, string> = POD): ConfigurationResult {
-  return readConfiguration({ argv, env, hostname: 'kv-1', readFile: () => '' });
+  return readConfiguration({ argv, env, hostname: 'kv-1', readFile: () => new Uint8Array() });
 }
 
 describe('--stateful-set', () => {

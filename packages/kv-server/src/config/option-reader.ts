@@ -1,3 +1,4 @@
+import { isGarbled, suggestionFor } from '@seaworthy/client/text';
 import { Command, Option } from 'commander';
 import { z } from 'zod';
 
@@ -30,6 +31,9 @@ export interface Given {
   readonly value: unknown;
   readonly source: Source;
 }
+
+/** Node.js replaces such bytes in arguments and variables, so a path with them would name another file. */
+export const GARBLED = 'has bytes that are not UTF-8, or the U+FFFD that replaces them';
 
 export function factsOf(schema: z.ZodType): OptionFacts {
   const facts = z.globalRegistry.get(schema);
@@ -92,7 +96,9 @@ export function readFlags(
   const { operands, unknown } = command.parseOptions([...argv]);
   for (const word of operands) mistakes.push(`${JSON.stringify(word)}: expected a flag starting with --`);
   const flags = unknown.filter((word) => word.startsWith('-') && word !== '--');
-  for (const word of flags) mistakes.push(`${word.split('=')[0]}: unknown flag; see --help`);
+  const known = command.options.flatMap(({ long }) => long ?? []);
+  for (const [flag = ''] of flags.map((word) => word.split('=')))
+    mistakes.push(`${flag}: unknown flag; ${adviceOn(flag, known)}`);
   const given = new Map<string, Given>();
   for (const option of command.options) {
     const name = option.long?.slice(2) ?? '';
@@ -123,23 +129,17 @@ export function readEnvironment(
     // Compose files leave a variable out by setting it to the empty string.
     if (!name.startsWith(prefix) || value === undefined || value === '' || foreign.has(name)) continue;
     const option = names.get(name);
-    if (option === undefined) warnings.push(`environment variable ${name}: ${unknownVariable(name, names)}`);
+    if (option === undefined)
+      warnings.push(`environment variable ${name}: unknown option; ${adviceOn(name, [...names.keys()])}`);
     else given.set(option, { value, source: { kind: 'environment', name } });
   }
   return given;
 }
 
-function unknownVariable(name: string, names: ReadonlyMap<string, string>): string {
-  const plain = (text: string): string => text.toUpperCase().replaceAll('_', '');
-  const meant = [...names.keys()].find((known) => plain(known) === plain(name));
-  return `unknown option; ${meant === undefined ? 'see --help' : `did you mean ${meant}?`}`;
+function adviceOn(unknown: string, known: readonly string[]): string {
+  const meant = suggestionFor(unknown, known);
+  return meant === undefined ? 'see --help' : `did you mean ${meant}?`;
 }
-
-/**
- * Detects UTF-16 that was decoded as UTF-8. Its byte order mark is then invalid, and every second byte of ASCII text is
- * 0.
- */
-const UTF_16 = /^\uFFFD\uFFFD|^.?\0/s;
 
 /** Parses the text of a configuration file, which is a JSON object whose keys are option names. */
 export function readFileText(
@@ -149,14 +149,9 @@ export function readFileText(
   mistakes: Mistake[],
 ): Map<string, Given> {
   const given = new Map<string, Given>();
-  if (UTF_16.test(text)) {
-    mistakes.push(`${file}: expected UTF-8, got UTF-16; save it as UTF-8`);
-    return given;
-  }
   let parsed: unknown;
   try {
-    // Editors on Windows write a byte order mark.
-    parsed = JSON.parse(text.replace(/^\uFEFF/, ''));
+    parsed = JSON.parse(text);
   } catch (error) {
     mistakes.push(`${file}: expected JSON: ${error instanceof Error ? error.message : String(error)}`);
     return given;
@@ -167,7 +162,7 @@ export function readFileText(
   }
   for (const [name, value] of Object.entries(parsed)) {
     if (name in shape) given.set(name, { value, source: { kind: 'file', name, file } });
-    else mistakes.push(`"${name}" in ${file}: unknown option; see --help`);
+    else mistakes.push(`"${name}" in ${file}: unknown option; ${adviceOn(name, Object.keys(shape))}`);
   }
   return given;
 }
@@ -177,6 +172,10 @@ export function check(name: string, schema: z.ZodType, given: Given, mistakes: M
   const { value, source } = given;
   if (source.kind === 'flag' && value === true && factsOf(schema).placeholder !== undefined) {
     mistakes.push(`${source.name}: expected a value after it`);
+    return undefined;
+  }
+  if ([value].flat().some((text) => typeof text === 'string' && isGarbled(text))) {
+    mistakes.push(`${name}: ${GARBLED} (${describeSource(source)})`);
     return undefined;
   }
   const result = schema.safeParse(value);

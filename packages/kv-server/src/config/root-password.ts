@@ -1,10 +1,9 @@
+import { toUtf8 } from '@seaworthy/client/text';
+
 import { MIN_PASSWORD } from '../service/auth/accounts.ts';
 import type { Reading } from './reading.ts';
 
-/**
- * Matches control characters, a byte order mark, and bytes that are not UTF-8. Nobody could type a password that
- * contains them.
- */
+/** Matches characters that nobody could type in a password. */
 const NOT_TEXT = /[\p{Cc}\ufeff\ufffd]/u;
 
 /** Reads the options with which a cluster without users turns access control on. */
@@ -27,16 +26,18 @@ export function readFirstAccess(
  */
 export function readRootPassword(
   file: string | undefined,
-  readFile: (path: string) => string,
+  readFile: (path: string) => Uint8Array,
   complain: (what: string) => void,
 ): string | undefined {
   if (file === undefined) return undefined;
   try {
-    const password = readFile(file).replace(/\r?\n$/, '');
+    const password = toUtf8(readFile(file), file)
+      .toString()
+      .replace(/\r?\n$/, '');
     if (password.length < MIN_PASSWORD || /[\r\n]/.test(password))
       complain(`expected one line of at least ${MIN_PASSWORD} characters in ${file}`);
     else if (NOT_TEXT.test(password))
-      complain(`expected UTF-8 without control characters or a byte order mark in ${file}`);
+      complain(`expected a password without control characters, U+FEFF or U+FFFD in ${file}`);
     else return password;
   } catch (error) {
     complain(`cannot read the file: ${(error as Error).message}`);

@@ -104,7 +104,7 @@ export interface KvServerOptions extends EngineOptions {
   readonly allowedOrigins?: readonly string[] | undefined;
   readonly dataDirectory: string;
   /** The shared secret with which the nodes authenticate each other. Default: none. */
-  readonly secret?: string | null;
+  readonly secret?: string | Uint8Array | null;
   /**
    * If the cluster has no users, the server creates the user `root` with this password and turns access control on.
    * Until the cluster has users, this server refuses clients with `busy`. Default: none.

@@ -9,7 +9,7 @@ function send(url: string): Promise<void> | undefined {
     argv: ['--trace-url', url],
     env: {},
     hostname: 'h',
-    readFile: () => '',
+    readFile: () => new Uint8Array(),
   });
   if (!result.ok) throw new Error(result.mistakes.join('\n'));
   return result.configuration.tracing?.send('{}');

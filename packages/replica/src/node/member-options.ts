@@ -75,7 +75,7 @@ export interface MemberOptions extends EngineOptions {
   readonly advertisePeers?: Address;
   readonly listenPeers: Address;
   readonly dataDirectory: string;
-  readonly secret: string | null;
+  readonly secret: string | Uint8Array | null;
   readonly peerTls?: PeerTls | undefined;
   readonly repair?: boolean;
   readonly scrubEveryMs: number;

@@ -21,9 +21,12 @@ const DER_SEQUENCE = 0x30;
 
 /**
  * Reads a folder in the layout of Kubernetes and cert-manager: `tls.crt`, `tls.key`, and optionally `ca.crt` and
- * `ca.crl`.
+ * `ca.crl`. `decode` turns a PEM file into text.
  */
-export function readCertificates(directory: string): CertificateFiles {
+export function readCertificates(
+  directory: string,
+  decode: (bytes: Buffer, path: string) => string = (bytes) => bytes.toString(),
+): CertificateFiles {
   const read = (name: string): Buffer => readFileSync(join(directory, name));
   const readIfThere = (name: string): Buffer | null => {
     try {
@@ -33,17 +36,19 @@ export function readCertificates(directory: string): CertificateFiles {
       throw error;
     }
   };
-  const ca = readIfThere('ca.crt')?.toString() ?? '';
+  const textOf = (name: string, bytes: Buffer | null): string | null =>
+    bytes && decode(bytes, join(directory, name));
+  const ca = textOf('ca.crt', readIfThere('ca.crt'));
   const crl = readIfThere('ca.crl');
   const files = {
-    cert: read('tls.crt').toString(),
-    key: read('tls.key').toString(),
+    cert: decode(read('tls.crt'), join(directory, 'tls.crt')),
+    key: decode(read('tls.key'), join(directory, 'tls.key')),
     // Issuers of public certificates leave `ca.crt` empty, so an empty file counts as missing.
     ca: isBlank(ca) ? null : ca,
     crl:
       crl?.[0] === DER_SEQUENCE
         ? `-----BEGIN X509 CRL-----\n${crl.toString('base64')}\n-----END X509 CRL-----\n`
-        : (crl?.toString() ?? null),
+        : textOf('ca.crl', crl),
   };
   contextOf(files);
   return files;

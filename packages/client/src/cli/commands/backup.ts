@@ -6,12 +6,12 @@ import type { Command } from 'commander';
 import type { BackupOptions } from '../../admin/backup/take-backup.ts';
 import { BackupError, verifyBackup, type BackupHeader } from '../../backup/index.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { suggestionFor } from '../../util/nearest.ts';
 import { untilInterrupted } from '../interruption.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { parsePositive } from '../numbers.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
 import { unknownWord } from '../parser.ts';
-import { suggestionFor } from '../suggestion.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 import {
@@ -26,7 +26,7 @@ const KEY_FILE = 'file with a secret of at least 16 characters or bytes that enc
 const IS_KEPT =
   'has a higher revision than the next backup, so the cluster may have lost its data. It is kept until you delete it';
 const WEAK_KEY =
-  'release 0.1.0 or a program read this binary key as text, so other keys may open this backup too; take a new one';
+  'this binary key was read as text when the backup was taken, so other keys may open the backup too; take a new one';
 const MIB = 1_048_576;
 
 interface BackupFlags {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { refusal } from '../../testing/model-store.test.support.ts';
-import { toUtf8 } from '../input/text-encoding.ts';
+import { toUtf8 } from '../../text/to-utf8.ts';
 import { startKeysCli } from '../keys-cli.test.support.ts';
 import { readItems } from './import-reader.ts';
 
@@ -19,7 +19,7 @@ it('import keeps the last line for a repeated key, and export prints that line',
   expect(await kv.out('export')).toBe(last);
 });
 
-it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}', '{"key":"caf\xe9","value":"1"}'])(
+it.each(['{"key":"","value":"1"}', '{"key":"b","valueBase64":"?"}'])(
   'import writes nothing and reports the line number if a line is invalid: %s',
   async (line) => {
     await using kv = await startKeysCli();
@@ -51,21 +51,26 @@ it('export and import preserve arbitrary bytes', async () => {
   const all = samples.sort((a, b) => a.compare(b)).map((bytes) => bytes.toString('base64'));
   const stdin = JSON.stringify(all.map((each) => ({ keyBase64: each, valueBase64: each })));
   await kv.run({ args: ['import'], stdin });
-  const items = [...readItems(toUtf8((await kv.cli('export')).bytes))];
+  const items = [...readItems(toUtf8((await kv.cli('export')).bytes, 'the export'))];
   expect(items.map(({ key, value }) => [key, value])).toEqual(samples.map((each) => [each, each]));
 });
 
 it('import reads another encoding if --encoding names it', async () => {
   await using kv = await startKeysCli();
   const stdin = Buffer.from('{"key":"caf\xe9","value":"5 \x80"}', 'latin1');
-  expect((await kv.run({ args: ['import'], stdin })).stderr).toContain('line 1: the byte 0xE9 at offset 11');
+  expect((await kv.run({ args: ['import'], stdin })).stderr).toContain(
+    'standard input is not valid UTF-8 in line 1; save it as UTF-8, or name its encoding with --encoding',
+  );
   await kv.run({ args: ['import', '--encoding', 'cp1252'], stdin });
   expect(await kv.out('get', 'café')).toBe('5 €\n');
+  const japanese = Buffer.from('{"key":"ship","value":"\x91\x44"}', 'latin1');
+  await kv.run({ args: ['import', '--encoding', 'shift_jis'], stdin: japanese });
+  expect(await kv.out('get', 'ship')).toBe('船\n');
 });
 
 describe('the input of import', () => {
   const read = (input: string | Buffer, warnings: string[] = []): string[][] =>
-    [...readItems(toUtf8(Buffer.from(input)), (_, message) => warnings.push(message))].map(
+    [...readItems(toUtf8(Buffer.from(input), 'the input'), (_, message) => warnings.push(message))].map(
       ({ key, value }) => [key.toString(), value.toString()],
     );
   const items = [
@@ -78,7 +83,6 @@ describe('the input of import', () => {
   it.each<[string, string | Buffer]>([
     ['byte order marks', lines.map((line) => `\uFEFF${line}`).join('')],
     ['UTF-16', utf16(`\uFEFF${lines.join('')}`)],
-    ['UTF-16 without a mark', utf16(lines.join('')).swap16()],
     ['an array', JSON.stringify(items, null, 2)],
     ['indented objects', items.map((item) => JSON.stringify(item, null, '\t')).join('\n')],
     [

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import type { Client } from '../../client.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { CallOptions } from '../../options.ts';
-import { encodingOption, toUtf8 } from '../input/text-encoding.ts';
+import { decodeInput, encodingOption } from '../input/text-input.ts';
 import { readAll, UsageError } from '../io.ts';
 import { describeBytes } from '../output/printer.ts';
 import { inLine, toJson } from '../output/safe-text.ts';
@@ -70,20 +70,24 @@ async function importKeys(
 ): Promise<void> {
   const skips = flags.skipExisting === true;
   // The input is parsed twice, because its bytes take much less memory than its items.
-  const json = toUtf8(await readInput(context, file), flags.encoding);
+  const json = await readInput(context, file, flags.encoding);
   for (const item of checkItems(context, json, skips)) await checkSize(context, item);
   const counts = await writeItems(context, readItems(json), skips);
   const left = counts.skipped === 0 ? '' : `, ${counts.skipped} existed`;
   context.printer().result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, counts);
 }
 
-async function readInput(context: CommandContext, file: string | undefined): Promise<Uint8Array> {
-  if (file === undefined || file === '-') return await readAll(context.stdin());
-  try {
-    return await readAll(createReadStream(file));
-  } catch (error) {
+async function readInput(
+  context: CommandContext,
+  file: string | undefined,
+  encoding: string | undefined,
+): Promise<Buffer> {
+  if (file === undefined || file === '-')
+    return await decodeInput(await readAll(context.stdin()), 'standard input', encoding);
+  const bytes = await readAll(createReadStream(file)).catch((error: unknown) => {
     throw new UsageError((error as Error).message);
-  }
+  });
+  return await decodeInput(bytes, file, encoding);
 }
 
 /** Validates all items and prints the warnings; returns those with the longest key and the longest value. */

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { TransactionPart, TransactionResult } from '../../keys/transaction-results.ts';
-import { encodingOption, toUtf8 } from '../input/text-encoding.ts';
+import { decodeInput, encodingOption } from '../input/text-input.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { describeKey, keyLine } from '../output/key-lines.ts';
 import { describeBytes } from '../output/printer.ts';
@@ -43,7 +43,10 @@ async function run(
 ): Promise<void> {
   if (transaction !== '-' && encoding !== undefined)
     throw new UsageError('--encoding applies only to standard input; an argument is always UTF-8');
-  const json = transaction === '-' ? toUtf8(await context.readStdin(), encoding) : transaction;
+  const json =
+    transaction === '-'
+      ? await decodeInput(await context.readStdin(), 'standard input', encoding)
+      : transaction;
   const plan = readTransaction(json);
   const result = await context.client().transaction(plan, { signal: context.signal() });
   context.printer().result(format(result), {

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { isSeaworthyError } from '../../errors.ts';
+import { EncodingError } from '../../text/to-utf8.ts';
 import type { StoredValue } from '../../keys/single-results.ts';
 import { EXIT, UsageError, type CliIo, type ExitCode } from '../io.ts';
 import { decode, isPrintable, printable, quoted, toJson } from './safe-text.ts';
@@ -85,5 +86,6 @@ function explain(error: unknown): Explanation {
     return { message: `${error.message}${why}`, code, outcome, since };
   }
   if (error instanceof UsageError) return { message: error.message, code: error.code };
+  if (error instanceof EncodingError) return { message: `${error.message}; save it as UTF-8`, code: 'usage' };
   return { message: error instanceof Error ? error.message : String(error), code: 'internal' };
 }

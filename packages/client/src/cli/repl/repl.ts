@@ -1,21 +1,18 @@
-import { isUtf8 } from 'node:buffer';
 import { createInterface, type Interface } from 'node:readline';
 import type { Command } from 'commander';
 import type { Client } from '../../client.ts';
+import { toUtf8 } from '../../text/to-utf8.ts';
 import { completeLine } from '../commands/completion.ts';
 import { addCommands } from '../commands/index.ts';
 import type { CommandContext } from '../context.ts';
-import { REPLACEMENT } from '../input/check-arguments.ts';
 import { pipedLines } from '../input/piped-lines.ts';
-import { findInvalid, formatByte } from '../input/text-encoding.ts';
+import { checkDecoded } from '../input/text-input.ts';
 import { EXIT, UsageError, type CliIo } from '../io.ts';
 import type { Printer } from '../output/printer.ts';
 import { codeOf, newProgram } from '../parser.ts';
 import { listenToSignals } from '../signals.ts';
 import { History } from './history.ts';
 import { splitWords } from './words.ts';
-
-const NOT_UTF8 = 'the line has U+FFFD, which stands for bytes that are not UTF-8; set the terminal to UTF-8';
 
 /**
  * Reads commands line by line. On a terminal it offers a prompt, history and completion. Otherwise it reads until the
@@ -33,8 +30,8 @@ export async function runRepl(
   if (io.stdin.isTTY !== true) {
     let number = 0;
     for await (const bytes of pipedLines(io.stdin)) {
-      number++;
-      await repl.run(bytes.toString().replace(/^\uFEFF/, ''), invalidByteIn(bytes, number));
+      const name = `line ${++number}`;
+      await repl.run(() => toUtf8(bytes, name).toString());
       if (repl.ended) break;
     }
     return repl.exitCode;
@@ -51,18 +48,12 @@ export async function runRepl(
   greet(lines, io, repl, client);
   for await (const line of lines) {
     history.add(line);
-    await repl.run(line, line.includes(REPLACEMENT) ? NOT_UTF8 : undefined);
+    await repl.run(() => checkDecoded(line, 'the line', 'set the terminal to UTF-8'));
     if (repl.ended) break;
     lines.prompt();
   }
   lines.close();
   return EXIT.ok;
-}
-
-function invalidByteIn(line: Buffer, number: number): string | undefined {
-  if (isUtf8(line)) return undefined;
-  const byte = formatByte(line[findInvalid(line, 'utf-8').offset]);
-  return `line ${number}: the byte ${byte} is not UTF-8; save the commands as UTF-8`;
 }
 
 /** Converts the names of a command and its subcommand to lower case. Keys and values keep their case. */
@@ -116,11 +107,11 @@ class Repl {
   readonly complete = (line: string): [string[], string] =>
     completeLine(this.#program(new AbortController().signal), line);
 
-  /** Runs a line, or reports `decodingError` if its bytes were not text. */
-  async run(line: string, decodingError: string | undefined): Promise<void> {
-    if (/^\s*(#|$)/.test(line)) return;
+  /** Runs a line. `decode` throws if the line's bytes are not text. */
+  async run(decode: () => string): Promise<void> {
     try {
-      if (decodingError !== undefined) throw new UsageError(decodingError);
+      const line = decode();
+      if (/^\s*(#|$)/.test(line)) return;
       const words = splitWords(line, (message) => this.#io.stderr.write(`warning: ${message}\n`));
       this.#running = new AbortController();
       const program = this.#program(this.#running.signal);

@@ -10,7 +10,7 @@ export async function loadBackup({ file, key, skip, keepsAccess }: SourceOptions
   const { header, chunks } = await openBackup(file, key);
   const machine = new KvStateMachine([systemRandom.uint32(), systemRandom.uint32()]);
   await machine.restore(chunks);
-  // The header of a backup of release 0.1.0 has no checksum.
+  // Not every header has a checksum.
   if (header.revision !== machine.revision)
     throw new BackupError(
       `the header of the backup is damaged: its state is at revision ${machine.revision}`,

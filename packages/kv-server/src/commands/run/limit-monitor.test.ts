@@ -15,7 +15,7 @@ function setUp(argv: string[] = [], heapMebibytes = 256) {
     env: {},
     hostname: 'n1',
     memoryBytes: 512 * MIB,
-    readFile: () => '',
+    readFile: () => new Uint8Array(),
   });
   assert.ok(read.ok);
   const { headroom } = fakeMemory(new VirtualClock(), { resident: 370 });

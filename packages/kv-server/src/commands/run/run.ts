@@ -75,7 +75,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     env: process.env,
     hostname: hostname(),
     memoryBytes: availableMemory(),
-    readFile: (path) => readFileSync(path, 'utf8'),
+    readFile: (path) => readFileSync(path),
   });
   if (!result.ok) {
     process.stderr.write(

@@ -36,10 +36,8 @@ export function parseTopology(text: string): Topology | null {
   }
 }
 
-/** Keeps the format of release 0.1.0 as long as no node was added or removed. */
 export function formatTopology({ nodes, basePort, joined, removed }: Topology): string {
-  const isChanged = joined.length > 0 || removed.length > 0;
-  return `${JSON.stringify({ nodes, basePort, ...(isChanged ? { joined, removed } : {}) })}\n`;
+  return `${JSON.stringify({ nodes, basePort, joined, removed })}\n`;
 }
 
 /** The names of the current nodes, in order. */

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
+import { EncodingError, toUtf8 } from '@seaworthy/client/text';
 import { systemClock } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
 
@@ -27,6 +28,7 @@ export async function up(argv: readonly string[]): Promise<number> {
     await assertNoOtherProgram(directory);
     plan = planIn(directory, options);
   } catch (error) {
+    if (error instanceof EncodingError) return refuse([error.message], EXIT.configuration);
     const exitCode = error instanceof StorageError ? exitCodeOf(error) : EXIT.directory;
     return refuse([error instanceof Error ? error.message : String(error)], exitCode);
   }
@@ -76,7 +78,7 @@ function planIn(directory: string, options: UpOptions): Plan {
 
 function tryRead(file: string): string | null {
   try {
-    return readFileSync(file, 'utf8');
+    return toUtf8(readFileSync(file), file).toString();
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return null;
     throw error;

@@ -1,3 +1,4 @@
+import { isGarbled } from '@seaworthy/client/text';
 import type { Random } from '@seaworthy/core';
 
 import { ROOT } from '../../machine/access/access.ts';
@@ -95,6 +96,12 @@ export class Accounts {
     if (!isAnyLength && typeof password === 'string' && password.length < MIN_PASSWORD)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal('invalid_request', `a password must have at least ${MIN_PASSWORD} characters`);
+    if (typeof password === 'string' && isGarbled(password))
+      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
+      throw refusal(
+        'invalid_request',
+        'a password must be valid UTF-8 without U+FFFD, or other passwords would match it',
+      );
     if (isHashed && this.#machine.level < BCRYPT_LEVEL)
       // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
       throw refusal(

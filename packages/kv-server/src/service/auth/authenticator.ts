@@ -1,4 +1,5 @@
 // eslint-disable-next-line no-restricted-imports -- a digest is a pure function; only randomness must come from a port
+import { isUtf8 } from 'node:buffer';
 import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { ErrorReply } from '@seaworthy/client/wire';
@@ -176,7 +177,10 @@ function passwordOf({
 function basicIn(authorization: string): readonly [user: string, password: string] | null {
   const encoded = /^basic +(\S+)$/i.exec(authorization)?.[1];
   if (encoded === undefined) return null;
-  const text = Buffer.from(encoded, 'base64').toString('utf8');
+  const bytes = Buffer.from(encoded, 'base64');
+  // Decoding other bytes would make different passwords equal.
+  if (!isUtf8(bytes)) return null;
+  const text = bytes.toString();
   const cut = text.indexOf(':');
   return cut < 0 ? null : [text.slice(0, cut), text.slice(cut + 1)];
 }

@@ -82,12 +82,12 @@ it.each([
   [' with spaces \r\n', ' with spaces '],
   ['1234567\n', undefined],
   ['two lines\nof text', undefined],
-  ['\ufeffwith a byte order mark', undefined],
+  ['\ufeffwith a byte order mark', 'with a byte order mark'],
   ['U\0T\0F\0-\x001\x006\0', undefined],
   ['random \ufffd bytes', undefined],
 ])('a password file with the text %j gives the password %j', (text, password) => {
   const complaints: string[] = [];
-  expect(readRootPassword('f', () => text, complaints.push.bind(complaints))).toBe(password);
+  expect(readRootPassword('f', () => Buffer.from(text), complaints.push.bind(complaints))).toBe(password);
   expect(complaints).toHaveLength(password === undefined ? 1 : 0);
 });
 
