@@ -1,5 +1,5 @@
 import type { NodeId } from '@seaworthy/core';
-import { pemIn, secretIn, toUtf8 } from '@seaworthy/client/text';
+import { pemIn, secretIn, toUtf8 } from '@seaworthy/client/internal';
 import type { Limits } from '@seaworthy/client/wire';
 import {
   type Address,

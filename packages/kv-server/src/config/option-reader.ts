@@ -1,4 +1,4 @@
-import { isGarbled, suggestionFor } from '@seaworthy/client/text';
+import { isGarbled, suggestionFor } from '@seaworthy/client/internal';
 import { Command, Option } from 'commander';
 import { z } from 'zod';
 

@@ -1,4 +1,4 @@
-import { toUtf8 } from '@seaworthy/client/text';
+import { toUtf8 } from '@seaworthy/client/internal';
 
 import { MIN_PASSWORD } from '../service/auth/accounts.ts';
 import type { Reading } from './reading.ts';

@@ -41,7 +41,7 @@ it('txn needs an argument when it is used in the interactive prompt', async () =
 it('txn reads other encodings and base64 when told to, and never guesses the encoding', async () => {
   await using kv = await startKeysCli();
   const stdin = Buffer.from('{"then":\n[{"put": "a", "value": "M\xfcller"}]}', 'latin1');
-  expect((await kv.run({ args: ['txn'], stdin })).stderr).toContain('line 2: the byte 0xFC');
+  expect((await kv.run({ args: ['txn'], stdin })).stderr).toContain('not valid UTF-8 in line 2');
   expect(kv.server.received).toEqual([]);
   await kv.run({ args: ['txn', '--encoding', 'windows-1252'], stdin });
   await kv.out('txn', '{"encoding": "base64", "then": [{"put": "b", "value": "/w=="}]}');

@@ -67,7 +67,10 @@ it('certs refuses to replace an authority whose key is missing', () => {
 });
 
 it.each([
-  [[], /expected a directory/],
+  [[], /missing required argument 'DIR'/],
+  [['DIR\uFFFD'], /not UTF-8/],
+  [['DIR', '--client', '--days', '5'], /expected a value after --client/],
+  [['DIR', '--dys', '5'], /Did you mean --days/],
   [['DIR', '../x'], /expected a name/],
   [['DIR', 'n1=a b'], /expected a host name/],
   [['DIR', 'n1=1:2'], /expected a host name/],

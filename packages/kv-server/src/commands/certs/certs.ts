@@ -2,40 +2,40 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 
+import { EncodingError, pemIn } from '@seaworthy/client/internal';
 import { systemClock } from '@seaworthy/core';
+import type { Command } from 'commander';
 
+import { newCommand, parse } from '../command-line.ts';
 import { EXIT } from '../exit-codes.ts';
 import { createAuthority, createCertificate, type Issued, type Subject } from './certificate.ts';
-import { helpOf } from '../help.ts';
 
 const AUTHORITY_DAYS = 3650;
 
-const OPTIONS = {
-  client: {
-    type: 'string',
-    multiple: true,
-    placeholder: 'user',
-    description: 'Common name of a client certificate; may be repeated',
-  },
-  days: {
-    type: 'string',
-    default: '398',
-    placeholder: 'n',
-    description: `Days until the certificates expire; the authority lasts ${AUTHORITY_DAYS}`,
-  },
-} as const;
+interface Flags {
+  readonly client?: readonly string[];
+  readonly days: string;
+}
 
-const USAGE = helpOf(
-  'certs',
-  `Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
+function certsCommand(): Command {
+  return newCommand(
+    'certs',
+    `Makes certificates for a cluster: DIR/NODE for --tls-dir of each node, and DIR/USER for a client that is known as USER.
 A node is given as NAME or NAME=HOST,HOST. Its certificate is valid for its name, localhost and every HOST,
 which may be an address or begin with "*.".
 The authority that signs them is DIR/ca.crt with its key, and is created by the first call. Further calls add certificates or
 renew them; running servers reload them automatically.`,
-  OPTIONS,
-);
+  )
+    .argument('<DIR>')
+    .argument('[NODE...]')
+    .option(
+      '--client <user>',
+      'Common name of a client certificate; may be repeated',
+      (user: string, earlier: readonly string[] = []) => [...earlier, user],
+    )
+    .option('--days <n>', `Days until the certificates expire; the authority lasts ${AUTHORITY_DAYS}`, '398');
+}
 
 const DAY_MS = 86_400_000;
 const NAME = /^[a-z0-9][a-z0-9._-]{0,62}$/i;
@@ -53,12 +53,11 @@ interface CertsOptions {
 
 /** `seaworthy-server certs`: returns an exit code. */
 export function certs(argv: readonly string[]): number {
-  if (argv.includes('--help')) {
-    process.stdout.write(USAGE);
-    return EXIT.ok;
-  }
+  const command = certsCommand();
+  const exitCode = parse(command, argv);
+  if (exitCode !== null) return exitCode;
   try {
-    const { directory, subjects, days } = readArguments(argv);
+    const { directory, subjects, days } = readArguments(command.args, command.opts<Flags>());
     const now = systemClock.wallNow();
     const authority = authorityIn(directory, now);
     const to = Math.min(now + days * DAY_MS, endOf(authority));
@@ -74,28 +73,20 @@ export function certs(argv: readonly string[]): number {
     }
     return EXIT.ok;
   } catch (error) {
-    const isMistake = error instanceof Mistake;
+    const isMistake = error instanceof Mistake || error instanceof EncodingError;
     if (!isMistake && !(error instanceof Error && 'syscall' in error)) throw error;
     process.stderr.write(`seaworthy-server certs: ${error.message}\n`);
     return isMistake ? EXIT.configuration : EXIT.directory;
   }
 }
 
-function readArguments(argv: readonly string[]): CertsOptions {
-  let given;
-  try {
-    given = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
-  } catch (error) {
-    throw new Mistake((error as Error).message);
-  }
-  const [directory, ...nodes] = given.positionals;
-  if (directory === undefined) throw new Mistake('expected a directory for the certificates; see --help');
-  const days = Number(given.values.days);
+function readArguments([directory = '', ...nodes]: readonly string[], flags: Flags): CertsOptions {
+  const days = Number(flags.days);
   if (!Number.isInteger(days) || days < 1 || days > AUTHORITY_DAYS)
-    throw new Mistake(`expected --days from 1 to ${AUTHORITY_DAYS}, got ${given.values.days}`);
+    throw new Mistake(`expected --days from 1 to ${AUTHORITY_DAYS}, got ${flags.days}`);
   const subjects = [
     ...nodes.map(readNode),
-    ...(given.values.client ?? []).map((name) => ({ name: checkName(name), hosts: [] })),
+    ...(flags.client ?? []).map((name) => ({ name: checkName(name), hosts: [] })),
   ];
   const twice = subjects.find(({ name }, at) => subjects.findIndex((other) => other.name === name) < at);
   if (twice !== undefined) throw new Mistake(`${twice.name} was given twice`);
@@ -136,7 +127,10 @@ function authorityIn(directory: string, now: number): Issued {
     throw new Mistake(
       `${hasKey ? certificateFile : keyFile} is missing; put it back to sign more certificates`,
     );
-  const found = { certificate: readFileSync(certificateFile, 'utf8'), key: readFileSync(keyFile, 'utf8') };
+  const found = {
+    certificate: pemIn(readFileSync(certificateFile), certificateFile),
+    key: pemIn(readFileSync(keyFile), keyFile),
+  };
   if (endOf(found) <= now) throw new Mistake(`${certificateFile} has expired; use a new directory`);
   return found;
 }

@@ -200,8 +200,8 @@ describe('a directory written by the first release, which has no note file,', ()
 
 describe('directories that cannot be recovered', () => {
   it.each([
-    ['nothing', [], EXIT.configuration, 'expected a data directory'],
-    ['an unknown flag', ['--force', 'n1'], EXIT.configuration, 'unknown flag --force'],
+    ['nothing', [], EXIT.configuration, 'missing required argument'],
+    ['an unknown flag', ['--force', 'n1'], EXIT.configuration, "unknown option '--force'"],
     ['a path that leads nowhere', ['nowhere'], EXIT.directory, 'expected a directory'],
     ['a file', ['file'], EXIT.directory, 'expected a directory'],
     ['a directory of something else', ['empty'], EXIT.data, 'not the data directory of a node'],

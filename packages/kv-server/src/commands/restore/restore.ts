@@ -1,11 +1,12 @@
 import { readFile } from 'node:fs/promises';
-import { parseArgs } from 'node:util';
 
 import type { NodeId } from '@seaworthy/core';
 import { isNodeId } from '@seaworthy/core/internal';
 import { formatAddress } from '@seaworthy/replica/internal';
+import type { Command } from 'commander';
 
 import { members } from '../../config/option-types.ts';
+import { newCommand, parse } from '../command-line.ts';
 import { EXIT } from '../exit-codes.ts';
 import { commandToStart } from '../recover/commands.ts';
 import {
@@ -17,70 +18,50 @@ import {
 } from './restore-node.ts';
 import type { Source, SourceOptions } from './source.ts';
 import { explainUnreadable } from './unreadable-file.ts';
-import { helpOf } from '../help.ts';
 
-const OPTIONS = {
-  'node-id': {
-    type: 'string',
-    placeholder: 'id',
-    description: 'Name of the first node; required unless --verify is given',
-  },
-  'data-dir': {
-    type: 'string',
-    placeholder: 'path',
-    description: 'New data directory of the first node (default: ./data/<node-id>)',
-  },
-  cluster: {
-    type: 'string',
-    placeholder: 'members',
-    description:
-      'The list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)',
-  },
-  'cluster-id': {
-    type: 'string',
-    default: 'seaworthy',
-    placeholder: 'id',
-    description: 'Name of the new cluster',
-  },
-  'key-file': {
-    type: 'string',
-    placeholder: 'path',
-    description: 'File with the secret that decrypts the backup',
-  },
-  'skip-revisions': {
-    type: 'string',
-    default: '0',
-    placeholder: 'n',
-    description:
-      "Minimum gap between the backup's revisions and new ones. Give 100000000000000 if the store has had revisions of 16 digits since the backup",
-  },
-  'drop-access': {
-    type: 'boolean',
-    default: false,
-    description: 'Leave out the users of the backup, and turn access control off',
-  },
-  verify: { type: 'boolean', default: false, description: 'Check the whole backup, and write nothing' },
-  'skip-hash-check': {
-    type: 'boolean',
-    default: false,
-    description: "Accept a copy of etcd's member/snap/db, which has no SHA-256 at its end",
-  },
-  'end-leases': {
-    type: 'boolean',
-    default: false,
-    description:
-      "Let the leases in etcd's snapshot expire, by refusing renewals; use it if locks may have changed hands since",
-  },
-} as const;
+interface Flags {
+  readonly nodeId?: string;
+  readonly dataDir?: string;
+  readonly cluster?: string;
+  readonly clusterId: string;
+  readonly keyFile?: string;
+  readonly skipRevisions: string;
+  readonly dropAccess?: true;
+  readonly verify?: true;
+  readonly skipHashCheck?: true;
+  readonly endLeases?: true;
+}
 
-const USAGE = helpOf(
-  'restore',
-  `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
+function restoreCommand(): Command {
+  return newCommand(
+    'restore',
+    `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
 Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
 from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
 after etcd's snapshot, their watches and leases continue.`,
-  OPTIONS,
-);
+  )
+    .argument('<FILE>')
+    .option('--node-id <id>', 'Name of the first node; required unless --verify is given')
+    .option('--data-dir <path>', 'New data directory of the first node (default: ./data/<node-id>)')
+    .option(
+      '--cluster <members>',
+      'The list that the nodes will be started with, in place of --join (default: SEAWORTHY_CLUSTER)',
+    )
+    .option('--cluster-id <id>', 'Name of the new cluster', 'seaworthy')
+    .option('--key-file <path>', 'File with the secret that decrypts the backup')
+    .option(
+      '--skip-revisions <n>',
+      "Minimum gap between the backup's revisions and new ones. Give 100000000000000 if the store has had revisions of 16 digits since the backup",
+      '0',
+    )
+    .option('--drop-access', 'Leave out the users of the backup, and turn access control off')
+    .option('--verify', 'Check the whole backup, and write nothing')
+    .option('--skip-hash-check', "Accept a copy of etcd's member/snap/db, which has no SHA-256 at its end")
+    .option(
+      '--end-leases',
+      "Let the leases in etcd's snapshot expire, by refusing renewals; use it if locks may have changed hands since",
+    );
+}
 
 interface RestoreOptions extends SourceOptions {
   /** The node to create, or null if the file is only verified. */
@@ -89,12 +70,11 @@ interface RestoreOptions extends SourceOptions {
 
 /** `seaworthy-server restore`: resolves with an exit code. */
 export async function restore(argv: readonly string[]): Promise<number> {
-  if (argv.includes('--help')) {
-    process.stdout.write(USAGE);
-    return EXIT.ok;
-  }
+  const command = restoreCommand();
+  const exitCode = parse(command, argv);
+  if (exitCode !== null) return exitCode;
   try {
-    const { node, ...options } = await readArguments(argv);
+    const { node, ...options } = await readArguments(command.args[0] as string, command.opts<Flags>());
     if (node === null) {
       const source = await loadSource(options);
       report(`${options.file} can be restored: ${source.summary}`, source);
@@ -128,38 +108,26 @@ function report(headline: string, { details, warnings }: Pick<Source, 'details' 
   process.stdout.write(`${[headline, ...details].join('\n  ')}\n`);
 }
 
-async function readArguments(argv: readonly string[]): Promise<RestoreOptions> {
-  let given;
-  try {
-    given = parseArgs({ args: [...argv], options: OPTIONS, allowPositionals: true });
-  } catch (error) {
-    throw new RestoreMistake((error as Error).message);
-  }
-  const { positionals, values } = given;
-  const [file] = positionals;
-  if (file === undefined || positionals.length > 1)
-    throw new RestoreMistake('expected the file of a backup; see --help');
-  const skip = Number(values['skip-revisions']);
+async function readArguments(file: string, flags: Flags): Promise<RestoreOptions> {
+  const skip = Number(flags.skipRevisions);
   if (!Number.isSafeInteger(skip) || skip < 0 || skip > 2 ** 50)
-    throw new RestoreMistake(
-      `expected --skip-revisions to be a whole number, got ${values['skip-revisions']}`,
-    );
-  const keyFile = values['key-file'];
+    throw new RestoreMistake(`expected --skip-revisions to be a whole number, got ${flags.skipRevisions}`);
+  const { keyFile } = flags;
   const settings = {
     file,
     skip,
-    keepsAccess: !values['drop-access'],
-    skipsHashCheck: values['skip-hash-check'],
-    endsLeases: values['end-leases'],
+    keepsAccess: flags.dropAccess !== true,
+    skipsHashCheck: flags.skipHashCheck === true,
+    endsLeases: flags.endLeases === true,
     key: keyFile === undefined ? null : await readFile(keyFile).catch(explainUnreadable),
   };
-  if (values.verify) return { ...settings, node: null };
-  const name = values['node-id'];
+  if (flags.verify === true) return { ...settings, node: null };
+  const name = flags.nodeId;
   if (name === undefined || !isNodeId(name))
     throw new RestoreMistake('expected --node-id with the name of the first node');
-  const directory = values['data-dir'] ?? `./data/${name}`;
-  const list = readList(name, values.cluster);
-  return { ...settings, node: { name, ...list, directory, cluster: values['cluster-id'] } };
+  const directory = flags.dataDir ?? `./data/${name}`;
+  const list = readList(name, flags.cluster);
+  return { ...settings, node: { name, ...list, directory, cluster: flags.clusterId } };
 }
 
 /**

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-import { EncodingError, toUtf8 } from '@seaworthy/client/text';
+import { EncodingError, toUtf8 } from '@seaworthy/client/internal';
 import { systemClock } from '@seaworthy/core';
 import { StorageError } from '@seaworthy/storage-fs';
 

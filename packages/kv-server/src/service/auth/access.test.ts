@@ -224,6 +224,14 @@ describe('access control', () => {
     expect(codes).toEqual(['ok', 'session_expired']);
   });
 
+  it('does not take different bytes for the same password', async () => {
+    const { change, service } = await setUp();
+    const stored = await service.privileges.passwords.hash('W\uFFFDrtchen', Buffer.alloc(16, 1));
+    await change({ do: 'set-user', name: 'u', password: stored });
+    const authorization = `Basic ${Buffer.from('u:Wörtchen', 'latin1').toString('base64')}`;
+    expect(await service.privileges.userOf({ ...HOST, authorization })).toBeNull();
+  });
+
   it('accepts passwords and tokens for as long as they are valid', async () => {
     const { clock, change, machine, service } = await setUp();
     const password = await service.privileges.passwords.hash('correct horse', Buffer.alloc(16, 1));

@@ -1,4 +1,4 @@
-import { isGarbled } from '@seaworthy/client/text';
+import { isGarbled } from '@seaworthy/client/internal';
 import type { Random } from '@seaworthy/core';
 
 import { ROOT } from '../../machine/access/access.ts';
