@@ -11,7 +11,7 @@ declare -A PACKAGE_OF=(
   [sshd]=openssh-server [faketime]=faketime [python3]=python3 [jq]=jq
   [mariadbd]=mariadb-server-core [mariadb]=mariadb-client-core [erl]=erlang-base [zookeeper]=zookeeper
 )
-# The nightly programs of earlier releases test servers in these languages.
+# The nightly tests of the runner start servers in these languages.
 declare -A LANGUAGES=([go]=golang-go [javac]=default-jdk-headless [ruby]=ruby [rustc]=rustc)
 # Kubernetes, Helm, Bun and Deno come from conda-forge, and systemd is not added to a machine that has none.
 OTHER_PROGRAMS=(promtool kube-apiserver kube-controller-manager kube-scheduler kubectl helm bun deno systemd-analyze)

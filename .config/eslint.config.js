@@ -301,7 +301,7 @@ export default tseslint.config(
   { files: TESTS, rules: { 'max-lines': 'off' } },
   {
     // These are users' programs, which need not follow the project's conventions.
-    files: ['tools/release/programs/**'],
+    files: ['tools/detection/other-systems/user-programs/programs/**'],
     rules: {
       '@typescript-eslint/consistent-type-imports': 'off',
       '@typescript-eslint/explicit-module-boundary-types': 'off',

@@ -21,7 +21,7 @@ const ORDER = [
   // These allocate many buffers, and collecting them is cheap while a worker has not yet loaded the server.
   /\/packages\/(?:storage-fs|transport-ws|core|replica|client|porcupine)\//,
   // These wait for processes. Started late, they would end the run with idle cores.
-  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples|(?:nightly|released)-programs)(?:\.\w+)?\.test\./,
+  /\/e2e\/|\/(?:cli|simulation|spawned|local-environment|balancer|manual-store-examples|(?:nightly|user)-programs)(?:\.\w+)?\.test\./,
 ];
 
 class OrderedSequencer extends BaseSequencer {

@@ -13,22 +13,15 @@ import { recordReplicas } from './data/replicas.ts';
 import { examplesOf } from './examples.ts';
 import { formatNames } from './names/name-list.ts';
 import { publicNames } from './names/public-names.ts';
-import { fileOf, folderOf } from './releases.ts';
+import { fileOf, folderOf, RELEASED_EXAMPLES, RELEASED_NAMES } from './releases.ts';
 
 const [release] = process.argv.slice(2);
 if (release === undefined) throw new Error('usage: tsx tools/release/record.ts VERSION');
 
-// This call fails if the release has already been recorded, because the files of a recorded release must never change.
+// This call fails if the release has already been recorded, because the data of a release must never change.
 await mkdir(folderOf(release));
 const scratch = await mkdtemp(join(tmpdir(), 'seaworthy-record-'));
 try {
-  await writeFile(fileOf(release, 'names.txt'), formatNames(await publicNames()));
-
-  await writeFile(
-    fileOf(release, 'manual.md'),
-    examplesOf((path) => ManualPage.read(path)),
-  );
-
   const [store, backups] = [join(scratch, 'store'), join(scratch, 'backups')];
   const contents = await recordStore(store, backups);
   await pack(store, contents, fileOf(release, 'store.json.br'));
@@ -40,6 +33,12 @@ try {
 
   const run = await recordRun(join(scratch, 'runs'));
   await pack(run, await readCounts(run), fileOf(release, 'run.json.br'));
+
+  // These come last, so that a failure leaves the files of the previous release in place.
+  const names = formatNames(await publicNames());
+  const examples = examplesOf((path) => ManualPage.read(path));
+  await writeFile(RELEASED_NAMES, names);
+  await writeFile(RELEASED_EXAMPLES, examples);
 } catch (error) {
   await rm(folderOf(release), { recursive: true });
   throw error;

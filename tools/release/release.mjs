@@ -110,7 +110,7 @@ function record(version) {
     // Build again, because the bundled commands contain the version, and write it into backups.
     show('npm', 'run', 'build');
     show('npx', 'tsx', 'tools/release/record.ts', version);
-    git('add', `tools/release/testdata/${version}`);
+    git('add', 'tools/release/testdata');
     show('npx', 'vitest', 'run', '--root', 'tools', 'released-data', '-t', ` of ${version} `);
   } catch (cause) {
     throw new Error(`${cause.message}\nNothing was committed. To start again: git reset --hard`, { cause });

@@ -88,13 +88,14 @@ it('the release command performs a dry run, and then makes the release', async (
   const recorded = `tools/release/testdata/${NEXT}`;
   expect((await git('ls-tree', '--name-only', `v${NEXT}:${recorded}`)).split('\n')).toEqual([
     'backups.json.br',
-    'manual.md',
-    'names.txt',
     'replica.json.br',
     'run.json.br',
     'store.json.br',
   ]);
-  expect(await read(`${recorded}/names.txt`)).toContain('\n@seaworthy/client value connect:');
+  expect(await git('show', `v${NEXT}:tools/release/testdata/manual.md`)).toContain('```ts');
+  expect(await git('show', `v${NEXT}:tools/release/testdata/names.txt`)).toContain(
+    '\n@seaworthy/client value connect:',
+  );
   expect(await git('describe')).toBe(`v${NEXT}`);
   expect(await git('status', '--porcelain')).toBe('');
   expect(await read('CHANGELOG.md')).toBe(`${HEAD}## ${NEXT}\n\n${NOTES}${OLDER}`);

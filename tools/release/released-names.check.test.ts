@@ -4,19 +4,17 @@ import { expect, it } from 'vitest';
 
 import { formatNames, missingNames } from './names/name-list.ts';
 import { publicNames } from './names/public-names.ts';
-import { fileOf, releasesWith } from './releases.ts';
+import { RELEASED_NAMES, releasesWith } from './releases.ts';
 
-const releases = releasesWith('names.txt');
-const current = await publicNames();
-
-// The lists are not Vitest snapshots, so that updating snapshots cannot remove a name from them.
-it.each(releases)('the public names of release %s still exist, at least as deprecated aliases', (release) => {
-  expect(missingNames(readFileSync(fileOf(release, 'names.txt'), 'utf8'), current)).toEqual([]);
+// The list is not a Vitest snapshot, so that updating snapshots cannot remove a name from it.
+it('the public names of the last release still exist', async () => {
+  expect(missingNames(readFileSync(RELEASED_NAMES, 'utf8'), await publicNames())).toEqual([]);
 });
 
 it('each release in the changelog after 0.1.0 is recorded', () => {
   const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8');
   const versions = changelog.match(/(?<=^## )\d\S*/gm) ?? [];
+  const releases = releasesWith('store.json.br');
   expect(versions.filter((version) => !releases.includes(version))).toEqual(['0.1.0']);
 });
 

@@ -1,12 +1,15 @@
-// Where the repository keeps the public names and the stored data of each release.
+// Where the repository keeps the stored data of every release, and the public names and examples of the last one.
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-export type Part =
-  'names.txt' | 'manual.md' | 'store.json.br' | 'backups.json.br' | 'replica.json.br' | 'run.json.br';
+export type Part = 'store.json.br' | 'backups.json.br' | 'replica.json.br' | 'run.json.br';
 
 const TESTDATA = fileURLToPath(new URL('testdata', import.meta.url));
+
+/** The public names and the examples of the last release. Each release replaces both files. */
+export const RELEASED_NAMES: string = join(TESTDATA, 'names.txt');
+export const RELEASED_EXAMPLES: string = join(TESTDATA, 'manual.md');
 
 /** The releases before 0.2.0 share a version and have only these parts. Every other release must have all parts. */
 const EARLY_RELEASES: Readonly<Record<string, readonly Part[]>> = {

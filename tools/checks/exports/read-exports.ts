@@ -15,7 +15,7 @@ export interface Export {
 export const PACKAGES = fileURLToPath(new URL('../../../packages', import.meta.url));
 
 /** The source files of the entry points of a package, by their specifiers. */
-function entryPointsOf(name: string): Map<string, string> {
+export function entryPointsOf(name: string): Map<string, string> {
   const { exports } = JSON.parse(readFileSync(join(PACKAGES, name, 'package.json'), 'utf8')) as {
     exports: Record<string, string | Record<string, string>>;
   };

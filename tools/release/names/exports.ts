@@ -3,14 +3,21 @@ import { join } from 'node:path';
 
 import ts from 'typescript';
 
-import { publicEntryPointsOf, PACKAGES, readExports } from '../../checks/exports/read-exports.ts';
+import {
+  entryPointsOf,
+  PACKAGES,
+  publicEntryPointsOf,
+  readExports,
+} from '../../checks/exports/read-exports.ts';
 import type { Names } from './name-list.ts';
 
-/** The entry points and programs of each package, and each export with its members. */
+/** The public entry points and the programs of each package, and each export with its members. */
 export function exportedNames(): Names {
   const packages = readdirSync(PACKAGES);
-  const names = new Map(['..', ...packages].map(manifestNames));
   const entryPoints = packages.flatMap((name) => [...publicEntryPointsOf(name)]);
+  const internal = new Set(packages.flatMap((name) => [...entryPointsOf(name).keys()]));
+  for (const [specifier] of entryPoints) internal.delete(specifier);
+  const names = new Map(['..', ...packages].map((folder) => manifestNames(folder, internal)));
   // Inherited and mapped members need the type checker, which reads the built declarations much faster than the sources.
   const program = ts.createProgram(
     entryPoints.map(([, source]) => declarationsOf(source)),
@@ -33,13 +40,18 @@ export function exportedNames(): Names {
   return names;
 }
 
-function manifestNames(folder: string): [string, string[]] {
+function manifestNames(folder: string, internal: ReadonlySet<string>): [string, string[]] {
   const { name, exports, bin } = JSON.parse(readFileSync(join(PACKAGES, folder, 'package.json'), 'utf8')) as {
     name: string;
     exports: object;
     bin?: object;
   };
-  return [`package ${name}`, Object.keys({ ...exports, ...bin })];
+  // The package `seaworthy` offers `@seaworthy/core/testing` as `./core/testing`.
+  const prefix = name.startsWith('@') ? name : `@${name}`;
+  const paths = Object.keys(exports).filter(
+    (path) => !path.endsWith('.css') && !internal.has(`${prefix}${path.slice(1)}`),
+  );
+  return [`package ${name}`, [...paths, ...Object.keys(bin ?? {})]];
 }
 
 function declarationsOf(source: string): string {
@@ -60,11 +72,12 @@ function membersOf(type: ts.Type): string[] {
 
 /**
  * Members that come from the language or from dependencies, such as `length`, are not part of our compatibility
- * promise.
+ * promise. Nor are those that are private or marked as internal.
  */
 function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
   const isHidden = (declaration: ts.Declaration): boolean =>
     declaration.getSourceFile().fileName.includes('/node_modules/') ||
+    ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === 'internal') ||
     (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) !== 0;
   return /^[a-z][\w-]*$/i.test(name) && name !== 'prototype' && !declarations.some(isHidden);
 }

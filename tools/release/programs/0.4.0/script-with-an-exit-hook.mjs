@@ -1,9 +1,0 @@
-// A script that forgets `stop()` ends, although a dependency and Node.js itself listen for signals.
-import { startSystem } from '@seaworthy/chaos/runner';
-import onExit from 'signal-exit';
-
-import { system } from '../0.2.0/support/system.js';
-
-onExit(() => undefined);
-process.report.reportOnSignal = true;
-await startSystem({ system, env: 'proxies', nodes: 1 });
