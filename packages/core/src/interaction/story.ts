@@ -3,7 +3,7 @@ import {
   describeEffect,
   describeEntry,
   describeMessage,
-} from '../testing/describe.ts';
+} from '../testing/internal/describe.ts';
 import { ScriptedCluster, type Envelope } from '../testing/scripted-cluster.ts';
 import { diskOf, forgetLeader } from '../testing/internal/scripting.ts';
 import { DEFAULT_LIMITS, type RaftLimits } from '../raft/config.ts';

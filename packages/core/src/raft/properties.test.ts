@@ -9,7 +9,7 @@ import { leaseMs } from '../node/settings.ts';
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
 import type { ScriptedNode } from '../testing/scripted-node.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
-import { describeEffect } from '../testing/describe.ts';
+import { describeEffect } from '../testing/internal/describe.ts';
 
 const SEEDS = Number(process.env['SEAWORTHY_SEEDS'] ?? share(500));
 const STEPS = 1_500;

@@ -1,7 +1,7 @@
-import { decodeConfiguration } from '../raft/configuration.ts';
-import type { Effect } from '../raft/effect.ts';
-import type { Message } from '../raft/message.ts';
-import type { Configuration, Entry, LogPosition } from '../raft/types.ts';
+import { decodeConfiguration } from '../../raft/configuration.ts';
+import type { Effect } from '../../raft/effect.ts';
+import type { Message } from '../../raft/message.ts';
+import type { Configuration, Entry, LogPosition } from '../../raft/types.ts';
 
 const decoder = new TextDecoder();
 
