@@ -2,7 +2,6 @@ import { beforeEach, describe, expect, it } from 'vitest';
 
 import { choosePlan } from '../../../seaworthy/simulation/choose-plan.ts';
 import { simulate } from '../../../seaworthy/simulation/simulate.ts';
-import { SAFETY_PROPERTIES } from './safety-checker.ts';
 import { joint, voters, WatchedCluster } from './watched-cluster.test.support.ts';
 
 let cluster: WatchedCluster;
@@ -40,10 +39,6 @@ describe('an ordinary run', () => {
       expect(violation).toBeNull();
       expect(exercised.elections).toBeGreaterThan(0);
     }
-  });
-
-  it('is checked against properties that each have a description', () => {
-    for (const meaning of Object.values(SAFETY_PROPERTIES)) expect(meaning.length).toBeGreaterThan(20);
   });
 });
 

@@ -9,38 +9,6 @@ import { ObservedLog } from './observed-log.ts';
 import { assertProperty, isUnchanged, staysLeader, type ObservedNode } from './observed-node.ts';
 import { PromotionCheck } from './promotion-check.ts';
 
-/** The checked properties, by the name that a violation reports. */
-export const SAFETY_PROPERTIES = {
-  'election-safety': 'a term has at most one leader',
-  'vote-once': 'no node votes twice in a term, also across restarts',
-  'elected-by-quorum':
-    'a leader has durable votes of a majority; in a joint configuration, of both majorities',
-  'leader-append-only': 'a leader only appends to its log',
-  'log-matching': 'if two logs contain the same entry, all entries before it are equal',
-  'log-terms': 'terms never decrease within a log, and never exceed the current term of the node',
-  'leader-completeness': 'a leader has all entries that were committed in earlier terms',
-  'state-machine-safety': 'all nodes commit the same entry at an index',
-  'current-term-commit':
-    'a leader only counts replicas for entries of its own term (figure 8 of the Raft paper)',
-  'committed-on-quorum':
-    'committed entries are durable on a majority; in a joint configuration, on both majorities',
-  'committed-durable': 'an entry that is committed and durable on a node stays there',
-  'configuration-safety':
-    'two disjoint majorities never exist; one change at a time; the latest configuration in the log is used',
-  'leader-is-member': 'a leader steps down after its removal from the voters was committed',
-  'state-order':
-    'snapshot ≤ applied ≤ committed ≤ last, durable ≤ last, and there is no gap between snapshot and log',
-  'monotonic-term': 'the term of a node never decreases, also across restarts',
-  'monotonic-commit': 'the commit index never decreases while a process runs',
-  'monotonic-applied': 'the applied index never decreases while a process runs',
-  'monotonic-snapshot': 'a snapshot is never replaced by an older one, also across restarts',
-  'still-held': 'a node with an older disk only participates if a majority has all committed entries',
-  'newcomers-caught-up': 'a new member becomes a voter only after it has the log as of its addition',
-  'one-birth': 'nodes never split into separate clusters, whatever happens to their disks',
-} as const;
-
-export type SafetyProperty = keyof typeof SAFETY_PROPERTIES;
-
 /**
  * Checks Raft's five safety properties (Raft figure 3), and further properties that follow from them. It observes a
  * node from outside after each step, and remembers every entry that was ever committed. No check depends on messages
