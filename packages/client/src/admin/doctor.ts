@@ -8,10 +8,7 @@ import { StickyConnection } from './http/sticky-connection.ts';
 import type { Member } from './members/member.ts';
 import { fetchRelayedStatus } from './members/relayed-status.ts';
 
-/**
- * The doctor's observations of one member. Fields that an older release does not report are
- * undefined.
- */
+/** The doctor's observations of one member. */
 interface MemberReport {
   readonly member: Member;
   readonly status: Status | null;
@@ -308,7 +305,7 @@ function findDisks(reports: readonly MemberReport[]): Finding {
   const disks = reports.flatMap(({ member, status }) =>
     typeof status?.syncMs === 'number' ? [{ id: member.id, ms: status.syncMs }] : [],
   );
-  if (disks.length === 0) return note('disks', 'no node reports its disk latency; they run an older release');
+  if (disks.length === 0) return note('disks', 'no node has reported its disk latency');
   const details = disks
     .map(({ id, ms }) => `${id} ${ms < FAST_SYNC_MS ? ms.toFixed(1) : Math.round(ms)} ms`)
     .join(', ');

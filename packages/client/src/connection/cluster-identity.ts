@@ -61,7 +61,7 @@ export class ClusterIdentity {
   includes({ cluster, identity, floor = 0 }: Welcome): boolean {
     if (this.#name === undefined) return true;
     if (cluster !== this.#name) return false;
-    // A cluster created by release 0.1.0 has no identity. Its successor is recognized by `floor`, the revision at which
+    // A cluster whose stored data has no identity never gets one. Its successor is recognized by `floor`, the revision at which
     // it continued after a restore or recovery.
     if (this.#identity === undefined) return floor === 0 || this.#lastSeenAt === -Infinity;
     return identity === undefined || identity === this.#identity;

@@ -65,7 +65,7 @@ export class FailureDetector {
 
   /**
    * How long the server may be silent. `stalls` is the number of times that one of the open calls has already given up
-   * on this server. Each stall doubles the timeout. Older servers and custom sockets report no progress, so with them a
+   * on this server. Each stall doubles the timeout. A custom socket reports no progress, so with it a
    * long message gets through only because each attempt lasts longer than the last.
    */
   timeoutMs(stalls: number): number {

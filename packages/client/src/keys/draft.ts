@@ -3,7 +3,7 @@ import { warnOfIgnored, warnOfUnknownOptions } from '../system/unknown-options.t
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 import { MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
 import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
-import type { Backend, TransactionPlan } from './backend.ts';
+import type { Backend } from './backend.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
 import { keysIn, rangeAfter, type ListOptions } from './list.ts';
@@ -140,13 +140,12 @@ export class Draft {
   /**
    * @internal Builds the commit: the writes, on the condition that nothing that was read has changed. Returns null if
    * there is nothing to commit. The conditions from `check` go into a nested transaction, which is the first action.
-   * With `keepsLeases`, a key that is put with its current lease keeps that lease instead of being attached again.
    */
-  toCommit(keepsLeases = false): Transaction | null {
+  toCommit(): Transaction | null {
     if (this.#writes.size + this.#checks.length === 0) return null;
     const revision = this.#revision ?? 0;
     const conditions = this.#reads.conditions(revision);
-    const writes = this.#actions(keepsLeases);
+    const writes = this.#actions();
     const nested: Action[] =
       this.#checks.length === 0 ? [] : [{ do: 'choose', if: this.#checks, then: writes, else: [] }];
     // A restore may bring back a deleted key with its old revision, which a range's condition would not detect. After a
@@ -162,33 +161,6 @@ export class Draft {
           `so its commit has ${size} conditions and actions; the maximum is ${MAX_ACTIONS}`,
       );
     return { if: conditions, then: [...(nested.length === 0 ? writes : nested), ...probes], else: [] };
-  }
-
-  /**
-   * @internal Kept because this name was published in a release. The commit as a plan, without the conditions of `list`
-   * and `check`.
-   */
-  get plan(): TransactionPlan {
-    const local = (key: Uint8Array): Uint8Array => key.subarray(this.#encoding.scope.length);
-    return {
-      if: [...this.#found].map(([name, found]) => ({
-        of: local(Uint8Array.from(name, (byte) => byte.charCodeAt(0))),
-        modRevision: found?.modRevision ?? 0,
-      })),
-      then: [...this.#writes.values()].map(({ key, value, lease }) =>
-        value === null ? { delete: local(key) } : { put: local(key), value, lease },
-      ),
-    };
-  }
-
-  /** @internal Kept because this name was published in a release. The revision of all reads; 0 if there were none. */
-  get revision(): number {
-    return this.#revision ?? 0;
-  }
-
-  /** @internal Whether any key is put with the same lease that it had when it was read. */
-  get hasKeptLeases(): boolean {
-    return [...this.#writes].some(([name, { lease }]) => this.#leases.get(name) === lease);
   }
 
   /** @internal The leases of earlier writes with `ttlMs` that the commit replaces, and may leave empty. */
@@ -230,14 +202,13 @@ export class Draft {
     return granted;
   }
 
-  #actions(keepsLeases: boolean): Action[] {
+  #actions(): Action[] {
     const writes = [...this.#writes];
     const grants = [...this.#grants]
       .filter(([, granted]) => writes.some(([, { lease }]) => lease === granted))
       .map(([ttlMs, lease]): Action => ({ do: 'grant', lease, ttlMs }));
-    const changes = writes.map(([name, write]) =>
-      toAction(write, keepsLeases && this.#leases.get(name) === write.lease),
-    );
+    // A key that is put with its current lease keeps it. Attaching it again would fail for a lease from before a restore.
+    const changes = writes.map(([name, write]) => toAction(write, this.#leases.get(name) === write.lease));
     return [...grants, ...changes];
   }
 

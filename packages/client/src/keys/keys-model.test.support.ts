@@ -161,9 +161,10 @@ export class KeysModel extends ModelStore {
         return this.#get(action);
       case 'put':
       case 'append': {
-        const lease = action.do === 'put' ? action.lease : 0;
-        if (lease !== 0 && !this.leases.has(lease)) throw new Error('lease_not_found');
         const before = this.#item(action.key);
+        const given = action.do === 'put' ? action.lease : 0;
+        const lease = action.do === 'put' && action.keeps?.lease === true ? (before?.lease ?? 0) : given;
+        if (lease !== 0 && !this.leases.has(lease)) throw new Error('lease_not_found');
         const head = action.do === 'append' ? (before?.value ?? NOTHING) : NOTHING;
         this.#set(action.key, Buffer.concat([head, action.value]), lease, revision);
         return { did: action.do, previous: action.previous ? before : null };

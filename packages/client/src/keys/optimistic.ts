@@ -43,13 +43,9 @@ export async function transactOptimistically<Result>(
     // again and again.
     if (ticket === undefined && queue.hasAny(draft.contested)) return CONFLICT;
     const isCommitted = await commit(transaction, draft.hasChecks, deadline).catch((error: unknown) => {
-      if (!isSeaworthyError(error)) throw error;
       // The lease id that was chosen for `ttlMs` is taken. The next attempt chooses another id.
-      if (error.code === 'lease_exists') return false;
-      if (error.code !== 'lease_not_found' || !draft.hasKeptLeases) throw error;
-      // A put cannot attach a key to a lease from before a restore, but it can keep the key's current lease. That form
-      // of put is only the fallback, because old servers do not support it.
-      return commit(draft.toCommit(true) as Transaction, draft.hasChecks, deadline);
+      if (isSeaworthyError(error) && error.code === 'lease_exists') return false;
+      throw error;
     });
     if (!isCommitted) return CONFLICT;
     await Promise.all(

@@ -22,8 +22,7 @@ export interface ReadValue extends StoredValue {
   readonly key: string;
   readonly keyBytes: Uint8Array;
   /**
-   * The lease that the key is attached to; 0 for none. The field is missing in the result of a `cas` by value, and in
-   * answers from older servers.
+   * The lease that the key is attached to; 0 for none. The field is missing in the result of a `cas` by value.
    */
   readonly lease?: number;
   /** Parses the value as JSON. With a schema, such as one of zod, returns the schema's result. */

@@ -30,8 +30,8 @@ export interface Welcome {
   readonly node: string;
   readonly cluster: string;
   /**
-   * Chosen at random when the cluster was created, so it differs between clusters with the same name. Servers of the
-   * first release omit it.
+   * Chosen at random when the cluster was created, so it differs between clusters with the same name. Absent if
+   * the server does not know its cluster yet, or if the cluster's data has no identity.
    */
   readonly identity?: string;
   /**

@@ -1,5 +1,6 @@
 import type { BackupHeader } from '../../backup/backup-types.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
+import { tooOld } from '../http/error-response.ts';
 import type { JsonCallOptions, JsonApi, JsonCall } from '../http/json-api.ts';
 import type { JsonFields } from '../http/json-fields.ts';
 import type { StickyConnection } from '../http/sticky-connection.ts';
@@ -10,7 +11,6 @@ type Source = NonNullable<BackupHeader['source']>;
 const PIECE_MS = 30_000;
 /** How long a server may take to begin a backup before the client tries another one. */
 const BEGIN_MS = 5_000;
-const FORBIDDEN = 403;
 const NOT_FOUND = 404;
 const MISDIRECTED = 421;
 /**
@@ -38,26 +38,20 @@ export class BackupCalls {
   /** Makes a server capture its state. */
   async begin(serializable: boolean): Promise<Omit<BackupHeader, 'salt'>> {
     const options = { ...this.#options, attemptMs: BEGIN_MS, connection: this.#connection };
-    // In earlier releases, a deposed leader returns its own state without checking that it still leads. Such a backup
-    // can be recognized by a revision that is below the current revision.
-    const least = serializable ? Infinity : await this.#currentRevision(options);
     const path = serializable ? 'backups?consistency=serializable' : 'backups';
     const { endpoint, answer } = await this.#api.request(
       { method: 'POST', path, isIdempotent: true },
       options,
     );
-    const revision = answer.whole('revision');
-    // Earlier releases report the cluster's name only in their status.
-    const named = answer.has('cluster')
-      ? answer
-      : (await this.#api.request({ method: 'GET', path: 'status' }, options)).answer;
+    // A server that does not name its cluster does not check that it still leads either, so its backup may be stale.
+    if (!answer.has('cluster')) throw tooOld(endpoint, 'backups that are known to be current');
     return {
-      cluster: named.text('cluster'),
+      cluster: answer.text('cluster'),
       createdAt: Date.now(),
-      revision,
+      revision: answer.whole('revision'),
       keys: answer.whole('keys'),
       release: answer.text('release'),
-      possiblyStale: revision < least,
+      possiblyStale: serializable,
       source: { endpoint, id: answer.text('id') },
     };
   }
@@ -104,20 +98,6 @@ export class BackupCalls {
   }
 
   /**
-   * Gets the current revision with a linearizable read. Returns Infinity if the user lacks read permission, so that the
-   * error comes from the backup request itself and names the missing permission.
-   */
-  async #currentRevision(options: JsonCallOptions): Promise<number> {
-    const call = {
-      method: 'GET',
-      path: 'kv?prefix=%00&limit=1&keysOnly=true',
-      expected: [FORBIDDEN],
-    } as const;
-    const { status, answer } = await this.#api.request(call, options);
-    return status === FORBIDDEN ? Infinity : answer.whole('revision');
-  }
-
-  /**
    * Sends the request on the open connection. If that reaches the wrong server, retries on new connections until one
    * reaches the server that holds the backup.
    */
@@ -127,9 +107,7 @@ export class BackupCalls {
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
       const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);
       if (!expected.includes(status)) return answer;
-      // A response that names the holder is final. Without that field the 404 may come from a server of an earlier
-      // release, which also answers 404 for another server's backup.
-      if (answer.has('holder')) break;
+      if (status === NOT_FOUND) break;
       this.#connection.close();
       if (misses % MISSES_PER_PAUSE === 0) await this.#api.pause(options);
     }

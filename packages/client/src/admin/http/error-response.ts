@@ -7,6 +7,13 @@ const CODES: ReadonlySet<string> = new Set([...ERROR_CODES, ...MEMBER_ERROR_CODE
 /** The codes with which a server rejects a path or method that its release does not know. */
 const TOO_OLD: ReadonlySet<unknown> = new Set(['not_found', 'method_not_allowed']);
 
+export function tooOld(endpoint: Endpoint, feature: string): SeaworthyError {
+  return new SeaworthyError(
+    'unsupported',
+    `${endpoint} runs an old release that does not support ${feature}; upgrade it first`,
+  );
+}
+
 /** Converts an HTTP error response to a {@link SeaworthyError}. */
 export function errorOf(
   endpoint: Endpoint,
@@ -14,10 +21,7 @@ export function errorOf(
   feature = 'members',
 ): SeaworthyError {
   const { code, error } = fieldsOf(body);
-  if (TOO_OLD.has(code)) {
-    const text = `${endpoint} runs an old release that does not support ${feature}; upgrade it first`;
-    return new SeaworthyError('unsupported', text);
-  }
+  if (TOO_OLD.has(code)) return tooOld(endpoint, feature);
   if (typeof code !== 'string' || typeof error !== 'string') {
     const text = `${endpoint} answered with status ${status}`;
     return new SeaworthyError(status < 500 ? 'protocol' : 'unavailable', text);

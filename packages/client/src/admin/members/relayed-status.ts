@@ -1,6 +1,7 @@
 import type { Settings } from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import type { TimeLimit } from '../../system/timeouts.ts';
+import { tooOld } from '../http/error-response.ts';
 import { failover } from '../http/failover.ts';
 import { HedgedRequests } from '../http/hedged-requests.ts';
 import { MEMBERS_PATH } from './changes.ts';
@@ -32,8 +33,6 @@ const MAX_ATTEMPTS = 60;
  * member counts as unresponsive once two servers have reported it, or one server has reported it this many times.
  */
 const MAX_UNREACHABLE_REPORTS = 8;
-/** The path of a server's report on itself. `since` excludes all events, which would only make the response longer. */
-const OWN_REPORT_PATH = `/v1/look?since=${Number.MAX_SAFE_INTEGER}`;
 
 interface Body {
   readonly status?: { readonly node?: unknown; readonly applied?: unknown };
@@ -60,7 +59,7 @@ export async function fetchRelayedStatus(
   const requests = new HedgedRequests(ports, 1.5 * attemptTimeoutMs, signals);
   const reporters: unknown[] = [];
   let failure = `no endpoint returns the status of ${id}`;
-  let path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
+  const path = `${MEMBERS_PATH}/${encodeURIComponent(id)}/status`;
   let attempts = 0;
   return await failover<RelayedStatus | NoStatus>({
     endpoints: () => endpoints,
@@ -80,9 +79,8 @@ export async function fetchRelayedStatus(
           answeredAt: Date.now(),
         };
       }
-      // A server of an earlier release reports only on itself, so the client retries until it
-      // reaches the member.
-      if (code === 'not_found') path = OWN_REPORT_PATH;
+      if (code === 'not_found')
+        return { failure: tooOld(endpoint, 'the status of other members').message, isUnresponsive: false };
       if (code === 'node_unreachable') {
         failure = String(error);
         reporters.push(askedBy);

@@ -40,7 +40,7 @@ async function seriesIn(directory: string): Promise<readonly string[]> {
   const names = (await readdir(directory)).filter((name) => isInSeries(name)).sort();
   const order = join(directory, ORDER);
   const listed = existsSync(order) ? (await readFile(order, 'utf8')).split('\n') : [];
-  // A backup that is not in the list was taken after the list was written, for example by an earlier release.
+  // A backup that is not in the list was taken after the list was written, for example just before a crash.
   const ordered = new Set([...listed.filter((name) => names.includes(name)), ...names]);
   return [...ordered].map((name) => join(directory, name));
 }

@@ -125,20 +125,15 @@ it('backup --keep overwrites no backup when a corrected clock shows the same tim
   expect(warnings).toEqual([false, true, false]);
 });
 
-/**
- * Simulates three servers of an earlier release, whose errors do not say which server holds a backup. Successive
- * requests reach the servers in turn, and the second server holds the backup.
- */
-async function earlierRelease(revisions: { read: number; backup: number }): Promise<string> {
+/** Simulates three servers behind a balancer. Successive requests reach them in turn, and the second holds the backup. */
+async function behindBalancer(begun: object): Promise<string> {
   let turn = 0;
   return await serve(({ method, url = '' }, response) => {
     const send = (status: number, body: object): void =>
       void response.writeHead(status).end(JSON.stringify(body));
     const isHolder = turn++ % 3 === 1;
-    if (url === '/v1/status') return send(200, { cluster: 'c' });
-    if (url.startsWith('/v1/kv?')) return send(200, { revision: revisions.read });
-    if (method === 'POST') return send(200, { id: 'i', revision: revisions.backup, keys: 1, release: '' });
-    if (!isHolder) return send(404, { code: 'not_found', error: 'the backup has ended on this server' });
+    if (method === 'POST') return send(200, { id: 'i', revision: 7, keys: 1, release: '', ...begun });
+    if (!isHolder) return send(421, { code: 'misdirected', error: 'the backup is on n2' });
     send(200, { data: 'AAAA', isLast: url.endsWith('/4') });
   });
 }
@@ -150,13 +145,12 @@ async function newFile(): Promise<string> {
 }
 
 it.each([
-  ['is current', { read: 7, backup: 7 }, [], false],
-  ['is behind a linearizable read', { read: 7, backup: 6 }, [], true],
-  ['was asked for with --serializable', { read: 7, backup: 7 }, ['--serializable'], true],
+  [[], false],
+  [['--serializable'], true],
 ])(
-  'backup correctly reports whether a backup from an earlier release may be stale: the backup %s',
-  async (_, revisions, flags, possiblyStale) => {
-    const [endpoints, file] = [await earlierRelease(revisions), await newFile()];
+  'backup with the flags %j finds its server behind a balancer, and says whether it may be stale',
+  async (flags, possiblyStale) => {
+    const [endpoints, file] = [await behindBalancer({ cluster: 'c' }), await newFile()];
     const { code, stdout } = await runProgram({ args: ['backup', file, ...flags], endpoints });
     expect([code, stdout.includes('possibly stale')]).toEqual([0, possiblyStale]);
     const { header, chunks } = await openBackup(file, null);
@@ -168,6 +162,14 @@ it.each([
     expect([verified.code, verified.stdout]).toEqual([1, expect.stringContaining('cannot be restored')]);
   },
 );
+
+it('backup says that a server is too old if the server does not name its cluster', async () => {
+  const { code, stderr } = await runProgram({
+    args: ['backup', await newFile()],
+    endpoints: await behindBalancer({}),
+  });
+  expect([code, stderr]).toEqual([1, expect.stringMatching(/old release .*upgrade it first/)]);
+});
 
 it('backup does not blame an old release if the server has abandoned the backup', async () => {
   const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '' };

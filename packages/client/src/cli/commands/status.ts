@@ -43,7 +43,7 @@ export async function status(context: CommandContext): Promise<void> {
   if (!servers.some((server) => server.reachable)) context.exit(EXIT.failed);
 }
 
-/** Null if no server lists the members in time. Empty if the servers cannot list them, as with an older release. */
+/** Null if no server lists the members in time. Empty if the servers refuse to list them. */
 async function membersOf(client: Client, options: CallOptions): Promise<readonly Member[] | null> {
   try {
     return (await client.members.list(options)).members;
