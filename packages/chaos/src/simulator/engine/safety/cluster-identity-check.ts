@@ -1,5 +1,5 @@
 import type { Observation } from '../plan.ts';
-import { assertProperty } from './observed-node.ts';
+import { assertSafety } from './observed-node.ts';
 
 /**
  * Checks for a split brain: all nodes must always belong to the same cluster. A second bootstrap would lose all
@@ -12,7 +12,7 @@ export class ClusterIdentityCheck {
   check({ id, identity, commit }: Observation): void {
     if (identity === undefined || commit === 0) return;
     this.#identity ??= identity;
-    assertProperty(
+    assertSafety(
       identity === this.#identity,
       'one-birth',
       () => `${id} belongs to cluster ${identity}, while the others began ${this.#identity ?? ''}`,

@@ -3,7 +3,7 @@ import { decides } from '@seaworthy/core/internal/testing';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
+import { assertSafety, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /** Checks commits: a quorum has each committed entry durably, all nodes agree on it, and it is never lost. */
 export class CommitCheck {
@@ -71,7 +71,7 @@ export class CommitCheck {
     for (let index = from; index <= node.commit; index++) {
       const term = Number(node.termAt(index));
       const known = this.#terms[index];
-      assertProperty(
+      assertSafety(
         known === undefined || known === term,
         'state-machine-safety',
         () => `${node.id} commits ${term}/${index} where ${known ?? ''}/${index} was committed`,
@@ -95,7 +95,7 @@ export class CommitCheck {
       // Skip entries that were committed in this leader's term or later. A leader that was paused during its election
       // may learn that it won only after later terms have committed more entries.
       if (term === undefined || (this.#committedIn[index] ?? 0) >= node.term) continue;
-      assertProperty(
+      assertSafety(
         node.termAt(index) === term,
         'leader-completeness',
         () => `${node.id}, leader of term ${node.term}, lacks the committed entry ${term}/${index}`,
@@ -110,7 +110,7 @@ export class CommitCheck {
   #laterLeadersHold({ id, commit, term }: Observation, seen: ObservedNodes): void {
     for (const [other, { observation, log }] of seen) {
       if (observation.role !== 'leader' || observation.term <= term || log.first > commit) continue;
-      assertProperty(
+      assertSafety(
         log.at(commit) === this.#terms[commit],
         'leader-completeness',
         () =>
@@ -128,7 +128,7 @@ export class CommitCheck {
       const log = seen.get(voter)?.log;
       return log !== undefined && (log.first > index || log.at(index) === term);
     };
-    assertProperty(
+    assertSafety(
       deciders === null || decides(deciders, holds),
       'still-held',
       () =>
@@ -150,7 +150,7 @@ export class CommitCheck {
     const held = this.#held.get(node.id) ?? 0;
     if (held > 0) {
       const isThere = log.first > held || log.at(held) === this.#terms[held];
-      assertProperty(
+      assertSafety(
         isThere,
         'committed-durable',
         () =>
@@ -168,7 +168,7 @@ export class CommitCheck {
 
 /** Entries of earlier terms commit only along with one of the leader's own term (Raft §5.4.2, figure 8). */
 function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
-  assertProperty(
+  assertSafety(
     log.at(commit) === term,
     'current-term-commit',
     () =>
@@ -204,7 +204,7 @@ function onQuorum(
   const decided = [configuration, last.observation.configuration].some((deciders) =>
     decides(deciders, holds),
   );
-  assertProperty(
+  assertSafety(
     decided,
     'committed-on-quorum',
     () => `${id} committed ${term}/${commit}, which no majority has durable`,

@@ -2,7 +2,7 @@ import type { Configuration } from '@seaworthy/core';
 
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { assertProperty, staysLeader, type ObservedNode } from './observed-node.ts';
+import { assertSafety, staysLeader, type ObservedNode } from './observed-node.ts';
 import { disjointMajorities } from './overlap.ts';
 
 interface IndexedConfiguration {
@@ -51,7 +51,7 @@ export class ConfigurationCheck {
 
   /** A position in the log determines everything before it, and so the configuration in effect there. */
   #sameForAll({ id, configuration, configurationIndex: index, last, termAt }: Observation): void {
-    assertProperty(
+    assertSafety(
       index <= last,
       'configuration-safety',
       () => `${id} goes by a configuration at ${index}, and its log ends at ${last}`,
@@ -66,7 +66,7 @@ export class ConfigurationCheck {
     const known = this.#at.get(`${term}/${index}`);
     if (known === undefined) this.#at.set(`${term}/${index}`, { index, configuration });
     else
-      assertProperty(
+      assertSafety(
         sameVoters(known.configuration, configuration),
         'configuration-safety',
         () =>
@@ -85,13 +85,13 @@ export class ConfigurationCheck {
   #proposes(node: Observation, before: Observation): void {
     const { id, term, commit, configuration, configurationIndex: index, termAt } = node;
     if (termAt(index) !== term) return;
-    assertProperty(
+    assertSafety(
       before.configurationIndex <= commit,
       'configuration-safety',
       () =>
         `${id} changes the configuration at ${index}, while the one at ${before.configurationIndex} has not committed`,
     );
-    assertProperty(
+    assertSafety(
       termAt(commit) === term,
       'configuration-safety',
       () => `${id} changes the configuration at ${index} before it has committed anything in term ${term}`,
@@ -113,7 +113,7 @@ export class ConfigurationCheck {
     const ignored = this.#proposed.findLast(
       ({ index, term }) => index > configurationIndex && log.at(index) === term,
     );
-    assertProperty(
+    assertSafety(
       ignored === undefined,
       'configuration-safety',
       () =>
@@ -123,7 +123,7 @@ export class ConfigurationCheck {
 
   #assertOverlap(before: IndexedConfiguration | null, next: IndexedConfiguration, what: () => string): void {
     const apart = before === null ? null : disjointMajorities(before.configuration, next.configuration);
-    assertProperty(
+    assertSafety(
       apart === null,
       'configuration-safety',
       () =>

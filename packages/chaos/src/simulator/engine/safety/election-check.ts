@@ -1,7 +1,7 @@
 import { decides } from '@seaworthy/core/internal/testing';
 
 import type { Observation } from '../plan.ts';
-import { assertProperty, staysLeader, type ObservedNode } from './observed-node.ts';
+import { assertSafety, staysLeader, type ObservedNode } from './observed-node.ts';
 
 interface Leader {
   readonly id: string;
@@ -30,7 +30,7 @@ export class ElectionCheck {
   /** Called when a vote has become durable. No node may vote twice in one term, even across restarts. */
   voted(id: string, term: number, candidate: string): void {
     const before = this.#votes.get(id);
-    assertProperty(
+    assertSafety(
       before === undefined || term > before.term || (term === before.term && candidate === before.candidate),
       'vote-once',
       () =>
@@ -51,12 +51,12 @@ export class ElectionCheck {
   #remembersVote({ id, term, votedFor }: Observation): void {
     const vote = this.#votes.get(id);
     if (vote === undefined) return;
-    assertProperty(
+    assertSafety(
       term >= vote.term,
       'monotonic-term',
       () => `${id} voted in term ${vote.term} and came back in term ${term}`,
     );
-    assertProperty(
+    assertSafety(
       term > vote.term || votedFor === vote.candidate,
       'vote-once',
       () =>
@@ -70,12 +70,12 @@ export class ElectionCheck {
    */
   #electionSafety({ id, incarnation, term }: Observation): void {
     const leader = this.#leaders.get(term);
-    assertProperty(
+    assertSafety(
       leader === undefined || leader.id === id,
       'election-safety',
       () => `${leader?.id ?? ''} and ${id} lead term ${term}`,
     );
-    assertProperty(
+    assertSafety(
       leader === undefined || leader.incarnation === incarnation,
       'election-safety',
       () => `${id} leads term ${term} once more after a restart`,
@@ -98,7 +98,7 @@ export class ElectionCheck {
     const elected = [configuration, last?.observation.configuration ?? configuration].some((deciders) =>
       decides(deciders, mayHaveVoted),
     );
-    assertProperty(
+    assertSafety(
       elected,
       'elected-by-quorum',
       () => `${id} leads term ${term}, in which no majority had made a vote for it durable`,
@@ -108,7 +108,7 @@ export class ElectionCheck {
 
 function votesOnce(before: Observation, { id, term, votedFor }: Observation): void {
   const revoted = term === before.term && before.votedFor !== null && votedFor !== before.votedFor;
-  assertProperty(
+  assertSafety(
     !revoted,
     'vote-once',
     () => `${id} voted for ${before.votedFor ?? ''} and then for ${votedFor ?? 'nobody'} in term ${term}`,

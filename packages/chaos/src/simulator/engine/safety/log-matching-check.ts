@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 import type { ObservedLog } from './observed-log.ts';
-import { assertProperty } from './observed-node.ts';
+import { assertSafety } from './observed-node.ts';
 
 interface Origin {
   /** The term of the entry before. */
@@ -25,7 +25,7 @@ export class LogMatchingCheck {
     for (let index = from; index <= last; index++) {
       const own = Number(log.at(index));
       // Terms never decrease along a log, and a node that accepts an entry is in that term or a later one.
-      assertProperty(
+      assertSafety(
         own >= parent && own <= term,
         'log-terms',
         () => `${id}, in term ${term}, has an entry ${own}/${index} behind one of term ${parent}`,
@@ -40,7 +40,7 @@ export class LogMatchingCheck {
     const known = origins.get(term);
     if (known === undefined) origins.set(term, { parent, id });
     else
-      assertProperty(
+      assertSafety(
         known.parent === parent,
         'log-matching',
         () =>

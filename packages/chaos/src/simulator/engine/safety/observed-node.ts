@@ -69,6 +69,9 @@ type SafetyProperty =
   /** Nodes never split into separate clusters, whatever happens to their disks. */
   | 'one-birth';
 
-export function assertProperty(condition: boolean, property: SafetyProperty, message: () => string): void {
+export function assertProperty(condition: boolean, property: string, message: () => string): void {
   if (!condition) throw new ViolationError(property, message());
 }
+
+export const assertSafety: (condition: boolean, property: SafetyProperty, message: () => string) => void =
+  assertProperty;

@@ -1,6 +1,6 @@
 import type { Observation } from '../plan.ts';
 import { membersOf } from '../world/members.ts';
-import { assertProperty, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
+import { assertSafety, staysLeader, type ObservedNode, type ObservedNodes } from './observed-node.ts';
 
 /**
  * Checks that a new member becomes a voter only after it has received the log up to the entry that added it (thesis
@@ -25,7 +25,7 @@ export class PromotionCheck {
         continue;
       const since = this.#since.get(voter) ?? configurationIndex;
       const has = seen.get(voter)?.observation.durable ?? 0;
-      assertProperty(
+      assertSafety(
         has >= since,
         'newcomers-caught-up',
         () =>

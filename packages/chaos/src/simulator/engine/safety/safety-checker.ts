@@ -6,7 +6,7 @@ import { ConfigurationCheck } from './configuration-check.ts';
 import { ElectionCheck } from './election-check.ts';
 import { LogMatchingCheck } from './log-matching-check.ts';
 import { ObservedLog } from './observed-log.ts';
-import { assertProperty, isUnchanged, staysLeader, type ObservedNode } from './observed-node.ts';
+import { assertSafety, isUnchanged, staysLeader, type ObservedNode } from './observed-node.ts';
 import { PromotionCheck } from './promotion-check.ts';
 
 /**
@@ -93,7 +93,7 @@ function stateOrder(node: Observation): void {
   const inOrder = snapshot <= applied && applied <= commit && commit <= last && durable <= last;
   const base = firstStored - 1;
   const begins = base <= (node.restoring ?? snapshot) || (durable < base && base <= commit);
-  assertProperty(
+  assertSafety(
     inOrder && begins,
     'state-order',
     () =>
@@ -108,7 +108,7 @@ function stateOrder(node: Observation): void {
 function leadsAsMember({ id, role, term, commit, configuration, configurationIndex }: Observation): void {
   const { voters, outgoing } = configuration;
   const member = voters.some((voter) => voter === id) || outgoing.some((voter) => voter === id);
-  assertProperty(
+  assertSafety(
     role !== 'leader' || member || commit < configurationIndex,
     'leader-is-member',
     () => `${id} leads term ${term}, though its removal at ${configurationIndex} has committed`,
@@ -124,7 +124,7 @@ function monotonic(before: Observation, now: Observation, sameIncarnation: boole
     ? (['term', 'commit', 'applied', 'snapshot'] as const)
     : (['snapshot'] as const);
   for (const name of names)
-    assertProperty(
+    assertSafety(
       now[name] >= before[name],
       `monotonic-${name}`,
       () => `${now.id} went back from ${name} ${before[name]} to ${now[name]}`,
@@ -133,7 +133,7 @@ function monotonic(before: Observation, now: Observation, sameIncarnation: boole
 
 /** A leader never overwrites or deletes entries of its log (Raft figure 3). */
 function appendsOnly({ id, term }: Observation, replaced: number | null): void {
-  assertProperty(
+  assertSafety(
     replaced === null,
     'leader-append-only',
     () => `${id}, leader of term ${term}, changed its log from entry ${replaced ?? 0} on`,
