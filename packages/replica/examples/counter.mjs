@@ -14,7 +14,7 @@ class Counter {
 }
 const id = process.argv[2]; // a, b or c
 const cluster = { a: '127.0.0.1:7601', b: '127.0.0.1:7602', c: '127.0.0.1:7603' };
-const options = { id, cluster, dataDirectory: `data/${id}`, stateMachine: new Counter() };
-const replica = await startReplica({ ...options, replay: 'before' });
+const stateMachine = new Counter();
+const replica = await startReplica({ id, cluster, dataDirectory: `data/${id}`, stateMachine });
 console.log('counted', await replica.propose(1, { timeoutMs: Infinity })); // waits for the others
 console.log('total', await replica.read((counter) => counter.total));

@@ -22,7 +22,7 @@ export interface ProposalId {
  * - `proposal_conflict`: the session and sequence number were used for another command.
  * - `snapshot_failed`: `takeSnapshot` could not create or store a snapshot; `cause` says why.
  * - `invalid_argument`: the call itself is wrong.
- * - `invalid_state_machine`: the state machine violates its interface.
+ * - `invalid_state_machine`: the state machine violates its interface, or a replay gave other results than before.
  * - `apply_failed`: the state machine threw in `apply`; the replica stops.
  * - `release_too_old`: the cluster's level is higher than this release supports; the replica stops.
  * - `unreadable_data`: an entry or a snapshot has an unknown format, or was written for another kind of state machine;

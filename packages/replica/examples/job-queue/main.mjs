@@ -19,7 +19,6 @@ const replica = await startReplica({
   cluster: Object.fromEntries(ids.map((name, at) => [name, `127.0.0.1:${firstPort + 100 + at}`])),
   dataDirectory: `data/job-queue/${id}`,
   stateMachine: new JobQueue(),
-  replay: 'before',
   onEvent(event) {
     if (event.type === 'role') console.log(`${id} is ${event.role} in term ${event.term}`);
     else if ('message' in event) console.error(`${id}: ${event.message}`);

@@ -15,7 +15,6 @@ const replica = await startReplica({
   cluster: Object.fromEntries(ids.map((name, at) => [name, `127.0.0.1:${firstPort + 100 + at}`])),
   dataDirectory: `data/sqlite/${id}/replica`,
   stateMachine: () => new Tickets(`data/sqlite/${id}/database`),
-  replay: 'before',
 });
 
 /**

@@ -10,10 +10,7 @@ import type { CapturedDigest } from './types.ts';
 /** A longer digest is hashed, so that messages between members stay small. */
 const MAX_CHARACTERS = 64;
 
-/**
- * Matches the version of a default digest that covers results. Older releases, which compared results as text, use
- * versions that do not match.
- */
+/** Matches the version of a default digest that covers results. */
 const WITH_RESULTS = /^(level \d+), results since \d+$/;
 
 export interface MachineFacts {
@@ -56,7 +53,7 @@ function* withState(ofResults: string, state: unknown): Generator<void, string, 
   return `${ofResults}, state ${(yield* jsonChecksumInPieces(state)) >>> 0}`;
 }
 
-export function textOf(digest: unknown): string {
+function textOf(digest: unknown): string {
   if (typeof digest === 'number') return String(digest);
   if (typeof digest === 'string') return digest.length > MAX_CHARACTERS ? hashOf(digest) : digest;
   if (digest instanceof Uint8Array)

@@ -8,7 +8,7 @@ import type { AnyStateMachine } from './types.ts';
  * Checks a state machine in its initial state, and infers from its snapshot whether it is JSON or binary. Throws
  * `invalid_state_machine`.
  */
-export function checkMachine(given: unknown): { readonly kind: MachineKind; readonly isStreamed: boolean } {
+export function checkMachine(given: unknown): MachineKind {
   if (typeof given !== 'object' || given === null || isPromise(given))
     throw invalidMachine(
       `stateMachine must be an object with apply(), snapshot() and restore(), or a synchronous function that returns one; got ${describe(given)}`,
@@ -29,7 +29,7 @@ export function checkMachine(given: unknown): { readonly kind: MachineKind; read
     );
 
   const snapshot = snapshotOf(given as AnyStateMachine);
-  if (isBytes(snapshot)) return { kind: 'binary', isStreamed: !(snapshot instanceof Uint8Array) };
+  if (isBytes(snapshot)) return 'binary';
   if (typeof snapshot === 'string')
     throw invalidMachine(
       'snapshot() returned a string. If apply() takes a batch of entries, return bytes: Buffer.from(text). If it takes one JSON command, return the state itself without JSON.stringify, or { text }',
@@ -45,7 +45,7 @@ export function checkMachine(given: unknown): { readonly kind: MachineKind; read
     throw invalidMachine(
       'restore() is async, but snapshot() returns JSON. If restore() reads chunks, return bytes from snapshot(); if it takes the JSON value, make it synchronous',
     );
-  return { kind: 'json', isStreamed: false };
+  return 'json';
 }
 
 /** Calls `snapshot()`, which must neither throw nor return a promise. */

@@ -4,10 +4,13 @@ export const EMPTY_CHECKSUM = 0x811c9dc5;
 const PRIME = 0x01000193;
 
 /**
- * Continues a 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a string, and then over their count.
+ * A 32-bit FNV-1a checksum over bytes, or over the UTF-16 code units of a string, and then over their count.
  */
-export function checksumOf(data: string | Uint8Array, before = EMPTY_CHECKSUM): number {
-  const sum = typeof data === 'string' ? withText(before, data, 0, data.length) : withBytes(before, data);
+export function checksumOf(data: string | Uint8Array): number {
+  const sum =
+    typeof data === 'string'
+      ? withText(EMPTY_CHECKSUM, data, 0, data.length)
+      : withBytes(EMPTY_CHECKSUM, data);
   return Math.imul(sum ^ data.length, PRIME) >>> 0;
 }
 

@@ -97,6 +97,10 @@ export function decodeEntry(kind: MachineKind, { index, data }: Entry): ReplicaE
   throw unreadable(`entry ${index} of the log`, why ?? unknown(`type ${data[3]} with ${data.length} bytes`));
 }
 
+export function isCommandEntry({ kind, data }: Entry): boolean {
+  return kind === 'command' && data[3] === TYPES.command;
+}
+
 export function isDigestEntry({ kind, data }: Entry): boolean {
   return kind === 'command' && data[3] === TYPES.digest;
 }

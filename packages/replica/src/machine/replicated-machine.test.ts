@@ -2,7 +2,6 @@ import { logIndex, systemClock, term, type Entry } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
 import { resultOf, type Answer } from './answer.ts';
-import { checksumOf } from './checksum.ts';
 import { encodeEntry, type CommandEntry, type ReplicaEntry } from './entries.ts';
 import { SESSION_WINDOW } from './limits.ts';
 import { ReplicatedMachine, type Outcome } from './replicated-machine.ts';
@@ -197,7 +196,7 @@ describe('a replicated machine', () => {
     expect(new Driver({ ...json, level: 2 }).machine.resultsChecksum).toBeNull();
   });
 
-  it('ignores the order of keys in its checksum of results, while also keeping the checksum of earlier releases', () => {
+  it('ignores the order of keys in its checksum of results', () => {
     const [one, other] = [
       { a: 1, b: 2, c: undefined },
       { b: 2, a: 1 },
@@ -207,7 +206,6 @@ describe('a replicated machine', () => {
       return driver.machine.resultsChecksum?.stored;
     });
     expect(one?.results).toEqual(other?.results);
-    expect(one?.checksum).toBe(checksumOf('{"a":1,"b":2}'));
   });
 
   it('restarts the checksum of results at a digest entry that asks for a restart', () => {
@@ -268,7 +266,7 @@ describe('a replicated machine', () => {
     const hex = 'd3010101 0000000000001440 01000000 01 000000000000f03f 01000000 00000000 00000000 37';
     driver.apply(Buffer.from(hex.replaceAll(' ', ''), 'hex'));
     expect(Buffer.from(driver.machine.snapshot() as Uint8Array).toString('latin1', 7)).toMatchInlineSnapshot(
-      `"{"level":1,"checksum":216732327,"results":[2,1448352424],"clock":{"time":5,"stamps":[[1,5]]},"sessions":[[1,null,1,[[1,3236306389,"json","1"]]]]}{}"`,
+      `"{"level":1,"results":[2,1448352424],"clock":{"time":5,"stamps":[[1,5]]},"sessions":[[1,null,1,[[1,3236306389,"json","1"]]]]}{}"`,
     );
   });
 });

@@ -39,11 +39,6 @@ export class ReplicatedMachine<
 > implements StateMachine<Outcome> {
   readonly user: Machine;
   readonly kind: MachineKind;
-  /**
-   * Whether the user's `snapshot()` returns a stream. This package does not read the field, but keeps it because it has
-   * been part of a release.
-   */
-  readonly isStreamed: boolean;
   /** The newest level that this release knows. */
   readonly newestLevel: number;
   /** Called when an entry or a snapshot has raised the level. */
@@ -73,7 +68,7 @@ export class ReplicatedMachine<
   constructor(given: Machine | (() => Machine), hold: StateHold | null = null) {
     this.#hold = hold;
     this.user = typeof given === 'function' ? make(given) : given;
-    ({ kind: this.kind, isStreamed: this.isStreamed } = checkMachine(this.user));
+    this.kind = checkMachine(this.user);
     this.newestLevel = this.user.level ?? 1;
     this.#adapter =
       this.kind === 'json' ? jsonAdapter(this.user) : binaryAdapter(this.user as BinaryStateMachine);
@@ -100,6 +95,11 @@ export class ReplicatedMachine<
   /** The value of the checksum of results, which unlike {@link resultsChecksum} is available during an upgrade too. */
   get ownResults(): number {
     return this.#state.results.value;
+  }
+
+  /** Whether the checksum of results covers any command. */
+  get hasResults(): boolean {
+    return this.#state.results.since !== 0;
   }
 
   /** Whether a restore has begun and not completed, so that the user's state may be partly replaced. */

@@ -1,10 +1,9 @@
 import type { Answer } from './answer.ts';
-import { checksumOf, EMPTY_CHECKSUM, mix } from './checksum.ts';
+import { checksumOf, mix } from './checksum.ts';
 import { jsonChecksum } from './json-checksum.ts';
 
 /** A {@link ResultsChecksum} as it is stored in the header of a snapshot. */
 export interface StoredResults {
-  readonly checksum: number;
   /** Missing in snapshots of earlier releases. */
   readonly results?: readonly [since: number, value: number];
 }
@@ -16,15 +15,9 @@ export interface StoredResults {
 export class ResultsChecksum {
   #since: number;
   #value: number;
-  /**
-   * The checksum of the results as encoded text. It is kept because members of earlier releases compare it, and may
-   * receive it in a snapshot from this member.
-   */
-  #ofTexts: number;
 
-  constructor({ checksum, results = [0, 0] }: StoredResults = { checksum: EMPTY_CHECKSUM }) {
+  constructor({ results = [0, 0] }: StoredResults = {}) {
     [this.#since, this.#value] = results;
-    this.#ofTexts = checksum;
   }
 
   /**
@@ -40,13 +33,12 @@ export class ResultsChecksum {
   }
 
   get stored(): StoredResults {
-    return { checksum: this.#ofTexts, results: [this.#since, this.#value] };
+    return { results: [this.#since, this.#value] };
   }
 
   /** `answer` is the encoded `result` of the command at `index`. */
   add(index: number, result: unknown, answer: Answer): void {
     const text = answer.type === 'invalid' ? '' : answer.text;
-    this.#ofTexts = checksumOf(text, this.#ofTexts);
     if (this.#since === 0) this.#since = index;
     this.#value = mix(this.#value, answer.type === 'json' ? jsonChecksum(result) : checksumOf(text)) >>> 0;
   }

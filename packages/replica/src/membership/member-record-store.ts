@@ -36,12 +36,8 @@ export interface Note {
 
 /** Keeps the {@link MemberRecord} of a data directory. */
 export class MemberRecordStore {
-  /**
-   * Called at each write, to get the digest that replaces the stored digest. `isLast` is true once the node has
-   * stopped.
-   */
-  captureDigest:
-    ((stored: AppliedDigest | undefined, isLast: boolean) => AppliedDigest | undefined) | undefined;
+  /** Gives the checksum of results that each write includes. While it gives none, the stored one stays. */
+  latestDigest: (() => AppliedDigest | undefined) | undefined;
   readonly #note: Note;
   #record: MemberRecord;
   #nextWrite: Promise<void> | null = null;
@@ -102,8 +98,8 @@ export class MemberRecordStore {
   }
 
   /** Stores the digest if it has changed. Never rejects, because an older digest is usable too. */
-  async saveDigest(isLast: boolean): Promise<void> {
-    const digest = this.captureDigest?.(this.digest, isLast);
+  async saveDigest(): Promise<void> {
+    const digest = this.latestDigest?.() ?? this.digest;
     if (digest !== this.digest) await this.#update({ digest }).catch(() => undefined);
   }
 
@@ -176,7 +172,7 @@ export class MemberRecordStore {
     this.#record = { ...this.#record, ...changes };
     this.#nextWrite ??= Promise.resolve().then(() => {
       this.#nextWrite = null;
-      this.#record = { ...this.#record, digest: this.captureDigest?.(this.digest, false) };
+      this.#record = { ...this.#record, digest: this.latestDigest?.() ?? this.digest };
       return this.#write(encodeRecord(this.#record));
     });
     await this.#nextWrite;

@@ -51,7 +51,7 @@ export interface ApplyBound {
   readonly housekeeping?: number | undefined;
 }
 
-/** The digest of a replica's state when it had applied the log up to this position. */
+/** The checksum of a replica's results when it had applied the log up to this position. */
 export interface AppliedDigest extends LogPosition {
   readonly value: string;
 }
@@ -69,7 +69,7 @@ export interface MemberRecord {
   readonly marks?: CommitMarks | undefined;
   /** A release that does not keep this promise drops the field when it starts. */
   readonly applyBound?: ApplyBound | undefined;
-  /** Present only on a replica that verifies its replay. */
+  /** Present only on a replica of a user's state machine, which verifies its replay with it. */
   readonly digest?: AppliedDigest | undefined;
 }
 

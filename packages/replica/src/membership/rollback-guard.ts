@@ -94,7 +94,7 @@ export class RollbackGuard {
     this.#cancel = null;
     onPeriod?.();
     // The digest depends on the applied entries, so it may still change after the marks have stopped changing.
-    if (!this.#isSaving) void Promise.all([this.save(), record.saveDigest(false)]);
+    if (!this.#isSaving) void Promise.all([this.save(), record.saveDigest()]);
     this.#distribute(node);
     // Keep polling, because no event reports that a write has finished or failed.
     const { durable, last, commit } = node.view;

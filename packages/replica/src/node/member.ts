@@ -68,7 +68,7 @@ export interface MemberProgram<Result> {
   readonly wrapSnapshot?: NodeOptions<Result>['wrapSnapshot'];
   readonly traits: ProgramTraits;
   /** Returns the digest to store together with the commit marks. */
-  readonly captureDigest?: MemberRecordStore['captureDigest'];
+  readonly latestDigest?: MemberRecordStore['latestDigest'];
   /** Called once the directory is open; returns the log store that the node is to use. */
   readonly openLog?: (storage: OpenStorage) => PreloadedLogStore;
   /** Adds the program's own handshake facts and peer requests. */
@@ -201,7 +201,7 @@ export class Member<Result> {
     const log = this.#program.openLog?.(storage) ?? new PreloadedLogStore(storage.logStore);
     const record = storage.note === undefined ? null : await MemberRecordStore.open(storage.note, random);
     this.#record = record;
-    if (record !== null) record.captureDigest = this.#program.captureDigest;
+    if (record !== null) record.latestDigest = this.#program.latestDigest;
     const membership = record === null ? null : this.#createMembership(record);
     const transport = await this.#createTransport(membership, storage);
     this.#transport = transport;
@@ -261,7 +261,7 @@ export class Member<Result> {
       // A node closes its transport itself.
       await (this.#node === null ? this.#transport?.close() : this.#node.stop());
       await this.#membership?.restartGuard.close();
-      await this.#record?.saveDigest(true);
+      await this.#record?.saveDigest();
     } finally {
       await this.#storage?.close();
     }

@@ -8,6 +8,25 @@ const DAY = 86_400_000;
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 const atLevel = (level: number): Journal => Object.assign(new Journal(), { level });
 
+describe('read', () => {
+  it('gives a result that shares nothing with the state', async () => {
+    const cluster = await TestCluster.start({ size: 1 });
+    const { calls } = cluster.at(0);
+    await cluster.run(calls.propose({ list: [2, 1] }));
+    const items = await cluster.run(calls.read((journal) => journal.items as { list: number[] }[]));
+    await cluster.run(calls.propose('later'));
+    expect(items).toHaveLength(1);
+    items[0]?.list.sort();
+    expect(await cluster.items()).toEqual([{ list: [2, 1] }, 'later']);
+  });
+
+  it('refuses a query that returns the state machine itself', async () => {
+    const cluster = await TestCluster.start({ size: 1 });
+    const { code, message } = await cluster.failure(cluster.at(0).calls.read((journal) => journal));
+    expect(`${code}: ${message}`).toMatch(/^invalid_argument: .*result is an instance of Journal/);
+  });
+});
+
 describe('propose', () => {
   it('runs thousands of calls on a follower in order, across a change of leader', async () => {
     const cluster = await TestCluster.start();

@@ -12,6 +12,7 @@ import { checkCallOptions, checkProposeOptions, checkSession } from './check-opt
 import { LevelGate } from './level-gate.ts';
 import { PendingCalls, type Call } from './pending-calls.ts';
 import { ProposalRetrier } from './proposal-retrier.ts';
+import { copyOfResult } from './read-result.ts';
 import { RETRY_MS, type CallNode, type CallOptions, type ProposeOptions } from './types.ts';
 
 export interface CallsOptions<Machine extends AnyStateMachine> {
@@ -145,6 +146,11 @@ export class Calls<Machine extends AnyStateMachine> {
     );
   }
 
+  /** Lets the other members confirm the time of their commands while this member applies nothing. */
+  offerClock(): void {
+    this.#retrier.offerClock();
+  }
+
   /** Refuses new calls, and resolves once those in flight have ended, or after `limitMs`. */
   drain(limitMs: number): Promise<void> {
     return this.#pending.drain(new ReplicaError('stopped', 'this replica is stopping'), limitMs);
@@ -193,7 +199,7 @@ export class Calls<Machine extends AnyStateMachine> {
   #query(call: Call, query: (stateMachine: Machine) => unknown): void {
     try {
       const value = query(this.#machine.user);
-      if (!isPromise(value)) return call.resolve(value);
+      if (!isPromise(value)) return call.resolve(copyOfResult(value));
       ignoreRejection(value);
       throw new ReplicaError(
         'invalid_argument',

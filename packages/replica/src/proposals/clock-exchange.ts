@@ -90,6 +90,14 @@ export class ClockExchange {
     return now < this.#nextRequestAt && this.#leastOffsets.size < 2 ? null : this.#stampOf(others);
   }
 
+  /**
+   * Writes a reading of this member's clock without a request. A member that holds back the log cannot see the requests
+   * in it.
+   */
+  offer(): void {
+    this.#propose(false, () => undefined);
+  }
+
   /** Corrects the wall clock if two other members agree that it is behind. */
   #atLeastOthers(wall: number, now: number): number {
     if (this.#leastOffsets.size < 2) return wall;

@@ -99,6 +99,11 @@ export class ProposalRetrier {
     this.#wake();
   }
 
+  /** See {@link ClockExchange.offer}. */
+  offerClock(): void {
+    this.#link?.clocks.offer();
+  }
+
   /** Sends nothing more. */
   close(): void {
     this.#link = null;

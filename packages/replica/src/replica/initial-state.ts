@@ -45,26 +45,20 @@ export class InitialState {
     this.#identity = identity.identity;
   }
 
-  /**
-   * Call before the node starts. Returns the state to which the log will be applied. Returns null if that state is a
-   * stored snapshot, or if the storage cannot keep an initial state.
-   */
-  async reset(start: MemberStart): Promise<Uint8Array | null> {
+  /** Call before the node starts. */
+  async reset(start: MemberStart): Promise<void> {
     const { storage, identity, stored } = start;
     const note = storage.initialState;
-    if (note === undefined || stored.hasSnapshot) return null;
+    if (note === undefined || stored.hasSnapshot) return;
     const kept = await readSound(note);
     const own = await bytesOf(this.#machine);
-    if (kept === null && !stored.isBlank) {
-      this.#warnOfUnknown('an earlier release has formed the cluster');
-      return own;
-    }
+    if (kept === null && !stored.isBlank)
+      return this.#warnOfUnknown('an earlier release has formed the cluster');
     const isFounding = stored.isBlank && identity.since === 0;
     const initial = kept instanceof Uint8Array ? kept : isFounding ? own : await this.#fetch(start, own);
-    if (initial === null) return own;
+    if (initial === null) return;
     if (initial !== kept) await note.write(initial);
     if (!own.equals(initial)) await this.#machine.restore(chunksOf(initial));
-    return initial;
   }
 
   /** Adds the handler for a joining member's request to the peer hooks. */

@@ -10,7 +10,7 @@ import {
 
 import { DEFAULT_COMPARE_EVERY_MS, DigestMonitor, withDigests } from '../digest/digest-monitor.ts';
 import { digestOfMachine, resultsBeginApart } from '../digest/digest-of-machine.ts';
-import { messageOf, ReplicaError } from '../errors.ts';
+import { ReplicaError } from '../errors.ts';
 import { NEWEST_FORMAT } from '../machine/format.ts';
 import { ReplicatedMachine, type Outcome } from '../machine/replicated-machine.ts';
 import { StateHold } from '../machine/state-hold.ts';
@@ -19,31 +19,27 @@ import { Member, type MemberProgram } from '../node/member.ts';
 import { commonLevel } from '../membership/common-level.ts';
 import type { MemberList } from '../membership/member-list.ts';
 import type { Change } from '../membership/peer-requests.ts';
-import { releaseTooOld } from '../membership/refusals.ts';
 import { TimedLogStore } from '../metrics/timed-log-store.ts';
 import { announceSnapshots } from '../pauses/announce-snapshots.ts';
 import { PauseAnnouncer } from '../pauses/pause-announcer.ts';
 import { Calls } from '../proposals/calls.ts';
 import { checkCallOptions } from '../proposals/check-options.ts';
+import { copyOfResult } from '../proposals/read-result.ts';
 import type { CallOptions, ProposeOptions } from '../proposals/types.ts';
 import { readBackup } from '../recovery/read-backup.ts';
 import { within } from '../util/deadline.ts';
+import { every } from '../util/every.ts';
 import { REPLICA_REMEDIES } from '../util/remedies.ts';
 import { checkMember } from './check-options.ts';
 import { EventSink } from './event-sink.ts';
 import { formatOf, withFormat } from './format-hooks.ts';
 import { InitialState } from './initial-state.ts';
 import { LeaderWork } from './leader-work.ts';
-import { PostponedReplay, untilLed, type DoubtfulReplay } from './postponed-replay.ts';
-import { ReplayCheck } from './replay-check.ts';
-import { ReplayGate } from './replay-gate.ts';
-import { postponedReplay, UNVERIFIED_REPLAY } from './replay-messages.ts';
+import { isAdvancing, Replay, untilReplayed } from './replay.ts';
 import { ReplicaMetrics } from './replica-metrics.ts';
 import { DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf, type ReplicaSettings } from './settings.ts';
 import { takeSnapshot } from './take-snapshot.ts';
 import type { Leadership, Replica, ReplicaMember } from './types.ts';
-import { interceptUncaught } from './uncaught-errors.ts';
-import { isAdvancing, untilReplayed } from './until-replayed.ts';
 
 /**
  * Time limits for the phases of a stop, in milliseconds. The limit for closing is long, so that the directory has been
@@ -53,8 +49,10 @@ const DRAIN_MS = 2_500;
 const CLOSE_MS = 30_000;
 /** If a wait for the other members lasts this long, the replica warns. */
 const LONG_WAIT_MS = 10_000;
-/** How long a postponed replay waits for a leader, in election timeouts. */
-const POSTPONED_ELECTIONS = 10;
+/** How long the replay waits for the program's first call, in election timeouts. */
+const FIRST_CALL_ELECTIONS = 10;
+/** The interval at which a member that holds back a command writes a reading of its clock. */
+const OFFER_CLOCK_MS = 500;
 
 /** A {@link Replica} within this process. */
 export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Machine> {
@@ -70,43 +68,33 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #leaderWork: LeaderWork<Machine>;
   readonly #metrics: ReplicaMetrics;
   readonly #hold: StateHold;
-  readonly #gate = new ReplayGate();
-  /** Null if the program has set the option `replay`. */
-  readonly #check: ReplayCheck | null;
-  readonly #postponed: PostponedReplay | null;
-  /**
-   * The state to which the log is applied, unless that state is a stored snapshot. It is kept for as long as the replay
-   * may have to be repeated.
-   */
-  #initial: Uint8Array | null = null;
+  readonly #replay: Replay;
+  /** The index up to which the log was known to be committed before this start. */
+  #committed = 0;
   #isOpen = false;
-  #isClosing = false;
+  #hasWarnedOfLook = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
   #settleClosed: () => void = () => undefined;
   #cancelWarning: Cancel = () => undefined;
+  #cancelFirstCall: Cancel = () => undefined;
 
-  /**
-   * With `first`, the replica takes over the state machine of that earlier start. Call {@link replayLater} in that
-   * case.
-   */
-  constructor(settings: ReplicaSettings<Machine>, first?: DoubtfulReplay<Machine>) {
+  constructor(settings: ReplicaSettings<Machine>) {
     const { nodeId: id, compareEveryMs = DEFAULT_COMPARE_EVERY_MS } = settings;
     const events = new EventSink(id, settings.onEvent);
     const options = memberOptionsOf(settings, {
-      onWarning: ({ code, message }) => this.#onWarning(code, message),
+      onWarning: ({ code, message }) => this.#warn(code, message),
       onRemoved: () => this.#onRemoved(),
     });
     const { clock } = options;
-    const hold = first?.hold ?? new StateHold(clock);
-    const machine = first?.machine ?? new ReplicatedMachine(settings.stateMachine, hold);
+    const hold = new StateHold(clock);
+    const machine = new ReplicatedMachine(settings.stateMachine, hold);
     this.#settings = settings;
     this.#clock = clock;
     this.#events = events;
     this.#machine = machine;
     this.#hold = hold;
-    this.#check = settings.replay === undefined ? new ReplayCheck(machine, clock) : null;
-    this.#postponed = first && this.#check ? new PostponedReplay(this.#check, first) : null;
+    this.#replay = new Replay(machine);
     this.#pauses = new PauseAnnouncer(clock);
     this.#member = new Member(options, this.#program());
     this.#calls = new Calls({
@@ -136,7 +124,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
     this.#metrics = new ReplicaMetrics(this.#member, this.#digests);
     // Skip the checkpoint while the state is in doubt, because the other members must not see such a state. The monitor
     // later asks for a new checkpoint to replace the skipped one.
-    machine.onDigest = (index) => void (this.#inDoubt() !== null || this.#digests.onCheckpoint(index));
+    machine.onDigest = (index) => void (this.#replay.trusted !== null || this.#digests.onCheckpoint(index));
     machine.onLevel = (level) => events.emit({ type: 'level', level });
     this.closed = new Promise((resolve, reject) => {
       this.#settleClosed = () => (this.#failure === null ? resolve() : reject(this.#failure));
@@ -146,6 +134,16 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   get stateMachine(): Machine {
+    const failure = this.#failure;
+    if (failure instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(failure.code))
+      throw new ReplicaError(
+        'stopped',
+        `this replica has stopped, and its state is wrong: ${failure.message}`,
+        {
+          cause: failure,
+        },
+      );
+    if (!this.#replay.isOpen) this.#warnOfLook();
     return this.#machine.user;
   }
 
@@ -159,31 +157,39 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>> {
+    this.#openReplay();
     return this.#calls.propose(command, options);
   }
 
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value> {
+    this.#openReplay();
     return this.#calls.read(query, options);
   }
 
   openSession(options?: CallOptions): Promise<number> {
+    this.#openReplay();
     return this.#calls.openSession(options);
   }
 
   closeSession(session: number, options?: CallOptions): Promise<void> {
+    this.#openReplay();
     return this.#calls.closeSession(session, options);
   }
 
   ready(options?: CallOptions): Promise<void> {
+    this.#openReplay();
     return this.#calls.ready(options);
   }
 
   whileLeader(work: (leadership: Leadership<Machine>) => unknown): Promise<void> {
+    this.#openReplay();
     return this.#leaderWork.add(work);
   }
 
   async takeSnapshot(): Promise<void> {
+    this.#openReplay();
     if (this.node === null) await this.ready();
+    if (this.#isBehind) await this.#untilReplayed(this.#committed);
     await takeSnapshot(this.node as RaftNode<Outcome>, () => this.#stopped !== null);
   }
 
@@ -199,11 +205,13 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   status(): NodeStatus | null {
-    return this.node?.status() ?? null;
+    // The node's status shares its lists of members with Raft.
+    return copyOfResult(this.node?.status() ?? null);
   }
 
   async members(options?: CallOptions): Promise<readonly ReplicaMember[]> {
     checkCallOptions('members', options);
+    this.#openReplay();
     // Once the node runs, there is no wait for a leader. Without a leader, the result is this member's own list.
     if (this.node === null || this.#stopped !== null) await this.ready(options);
     const { members } = (await this.#change({ type: 'list' })) as MemberList;
@@ -240,7 +248,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   /** Opens the replica. If a step fails, everything that was already opened is closed again. */
   async open(): Promise<void> {
-    if (this.#postponed === null) this.#machine.claim();
+    this.#machine.claim();
     await this.#member.open().catch((error: unknown) => (this.#failure ??= error as Error));
     if (this.#failure !== null) {
       await (this.#stopped ??= this.#close());
@@ -255,118 +263,79 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
    * Opens the replica. Resolves once the replica has applied the entries that it knew to be committed, or has stopped.
    */
   async openAndReplay(): Promise<void> {
-    this.#gate.open();
     await this.open();
-    await this.#untilReplayed();
+    this.#openReplay();
+    await this.#untilReplayed(Infinity);
   }
 
   /**
    * Applies the entries that this member knew to be committed, before the program has received the replica. The
-   * program's listener may need the replica, so the events of this replay are delivered afterwards. If the replay must
-   * be repeated, the replica is closed without an event.
+   * program's listener may need the replica, so the events of this replay are delivered afterwards. If the replay fails,
+   * the replica is closed without an event, and the error is thrown.
    */
-  async replayNow(): Promise<DoubtfulReplay<Machine> | null> {
-    const [check, initial] = [this.#check, this.#initial];
-    this.#initial = null;
-    const isBehind = this.node !== null && this.node.status().applied < this.#gate.limit;
-    const thrown = isBehind ? await this.#replayHeld() : null;
-    const comparison = isBehind && (thrown ?? this.#failure) === null ? await check?.compare() : undefined;
-    if (comparison === 'uncovered') this.#events.emit(UNVERIFIED_REPLAY);
-    if (thrown === null && comparison !== 'differs') {
-      // The replay has already scheduled the release of the events. However, that task may have run too early, either
-      // on a test's clock or during the comparison, so schedule it again.
-      if (isBehind) this.#releaseEventsSoon();
-      this.#gate.open();
-      return null;
-    }
-    await (this.#stopped ??= this.#close());
-    if (check === null) throw this.#failure as Error;
-    return {
-      why: thrown ?? 'it did not reproduce the state and the results that this member had',
-      initial,
-      machine: this.#machine,
-      hold: this.#hold,
-      through: check.through,
-      before: check.base,
-      hasThrown: thrown !== null,
-      isComplete: this.#failure === null,
-      results: this.#machine.ownResults,
-      stored: check.stored,
-    };
-  }
-
-  /** Returns a promise while the state is in doubt, and null once the state may be stored and compared. */
-  #inDoubt(): Promise<void> | null {
-    return this.#postponed?.finished ?? this.#gate.opened;
-  }
-
-  /**
-   * Replays the log while holding back events. Returns the message of an error that the state machine threw, or null.
-   */
-  async #replayHeld(): Promise<string | null> {
-    let why: string | null = null;
+  async replayNow(): Promise<void> {
+    if (!this.#isBehind) return this.#openReplay();
     this.#events.hold();
-    const stopIntercepting = this.#check && interceptUncaught((message) => (why ??= message));
-    if (await isAdvancing(this.#clock)) await this.#untilReplayed();
-    // Once this has settled, the process has reported any unhandled rejections.
-    const settled = new Promise<void>((resolve) => systemClock.defer(resolve));
+    this.#replay.admit(this.#committed);
+    if (await isAdvancing(this.#clock)) await this.#untilReplayed(this.#committed);
     // The events are released in the task directly after the task in which the program gets the replica, so the node
     // answers no call before they are delivered.
+    const nextTask = new Promise<void>((resolve) => systemClock.defer(resolve));
     this.#releaseEventsSoon();
-    await settled;
-    stopIntercepting?.();
-    const error = this.#failure;
-    if (error === null) return why;
-    const isOfMachine =
-      error instanceof ReplicaError && ['apply_failed', 'invalid_state_machine'].includes(error.code);
-    return isOfMachine ? messageOf(error.cause ?? error) : null;
+    await nextTask;
+    if (this.#failure !== null) {
+      await this.#stopped;
+      throw this.#failure;
+    }
+    this.#openReplay();
+    // On a test's clock, the first attempt may have run too early.
+    this.#releaseEventsSoon();
   }
 
-  async #untilReplayed(): Promise<void> {
-    if (this.node !== null)
-      await untilReplayed(this.node, this.#clock, () => this.#stopped !== null, this.#gate.limit);
+  /** Leaves the replay to the program's first call, and limits the wait for that call. */
+  replayAtFirstCall(): void {
+    if (this.#stopped !== null) return;
+    const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#settings;
+    const cancels = [
+      this.#clock.schedule(FIRST_CALL_ELECTIONS * electionTimeoutMs, () => this.#openReplay()),
+      // Otherwise, a member that has been called would find nobody to confirm its clock, and its commands would get the
+      // time at which the cluster was stopped.
+      every(this.#clock, OFFER_CLOCK_MS, () => void (this.#replay.isHolding && this.#calls.offerClock())),
+    ];
+    this.#cancelFirstCall = () => cancels.forEach((cancel) => cancel());
+  }
+
+  /** Whether entries that were committed before this start have yet to be applied. */
+  get #isBehind(): boolean {
+    return this.node !== null && this.node.status().applied < this.#committed;
+  }
+
+  /** Lets the node apply all commands, from its next task on. */
+  #openReplay(): void {
+    if (this.#replay.isOpen || this.#stopped !== null) return;
+    this.#cancelFirstCall();
+    this.#replay.admit(Infinity);
+  }
+
+  async #untilReplayed(limit: number): Promise<void> {
+    if (this.node !== null) await untilReplayed(this.node, this.#clock, () => this.#stopped !== null, limit);
   }
 
   #releaseEventsSoon(): void {
     this.#clock.defer(() => {
-      if (this.#gate.opened === null) this.#events.release();
+      if (this.#replay.isOpen) this.#events.release();
     });
   }
 
-  /**
-   * Applies the log once the program has had time to set itself up. `why` says what was wrong with the first replay, if
-   * there was one.
-   */
-  replayLater(why?: string): this {
-    const { electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#settings;
-    const hasEnded = (): boolean => this.#isClosing;
-    const replay = async (): Promise<void> => {
-      if (this.node !== null)
-        await untilLed(this.node, this.#clock, POSTPONED_ELECTIONS * electionTimeoutMs, hasEnded);
-      if (hasEnded()) return;
-      if (why !== undefined) this.#events.emit(postponedReplay(why));
-      await this.#postponed?.reset();
-      this.#gate.open();
-    };
-    replay().catch((error: Error) => hasEnded() || this.#fail(error));
-    return this;
-  }
-
   #program(): MemberProgram<Outcome> {
-    const [machine, gate, check] = [this.#machine, this.#gate, this.#check];
-    const initial = new InitialState(machine, (message) => this.#onWarning('initial_state_unknown', message));
+    const [machine, replay] = [this.#machine, this.#replay];
+    const initial = new InitialState(machine, (message) => this.#warn('initial_state_unknown', message));
     const announce = announceSnapshots(this.#pauses, this.#hold, this.#clock);
     return {
-      stateMachine: this.#postponed ?? check ?? machine,
-      applyGate: (entries) => {
-        const admitted = gate.admit(entries);
-        return admitted.length > 0 ? machine.gate(admitted) : (gate.opened as Promise<void>);
-      },
-      wrapSnapshot: (take) => this.#inDoubt()?.then(() => announce(take)) ?? announce(take),
-      captureDigest: (stored, isLast) =>
-        check !== null && (this.#inDoubt() !== null || this.#failure !== null)
-          ? stored
-          : check?.capture(isLast),
+      stateMachine: replay,
+      applyGate: (entries) => replay.gate(entries),
+      wrapSnapshot: (take) => replay.trusted?.then(() => announce(take)) ?? announce(take),
+      latestDigest: () => replay.digest,
       traits: {
         release: `replica of level ${machine.newestLevel}`,
         newestLevel: machine.newestLevel,
@@ -385,16 +354,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
         ),
       prepare: async (start) => {
         initial.attach(start);
-        if (this.#postponed !== null) return await this.#postponed.prepare(start.storage.snapshotStore);
-        const snapshot = await initial.reset(start);
-        // A member that joins in the background replays nothing.
-        if (this.#isOpen || gate.opened === null || this.#settings.replay === 'after') return;
-        const { committed, storedDigest } = this.#member;
-        // No digest can verify the entries that the member had not applied yet, so they are applied only once the
-        // program has the replica.
-        gate.limit = ((check && storedDigest) ?? committed)?.index ?? 0;
-        this.#initial = snapshot;
-        if (gate.limit > 0) check?.beforeReplay(storedDigest);
+        await initial.reset(start);
+        this.#committed = this.#member.committed?.index ?? 0;
       },
       onNode: (node) => this.#onNode(node),
       onEvent: (event) => this.#onEvent(event),
@@ -414,15 +375,27 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   #onEvent(event: NodeEvent): void {
     this.#metrics.leaderChanges.see(event);
+    if (event.type === 'started') this.#replay.expect(this.#member.storedDigest, event.snapshot);
     if (event.type === 'failed') this.#fail(event.error);
-    // If the replay is being repeated, the program has already received the `started` event.
-    else if (event.type !== 'started' || this.#postponed === null) this.#events.emit(event);
+    // These two events share their lists with Raft.
+    else
+      this.#events.emit(
+        event.type === 'configuration' || event.type === 'progress' ? copyOfResult(event) : event,
+      );
   }
 
-  #onWarning(code: string, message: string): void {
+  #warn(code: string, message: string): void {
     this.#events.emit({ type: 'warning', code, message });
-    // Peers of releases up to 0.4.0 report this only in the text of their rejection.
-    if (message.includes(releaseTooOld(this.node?.id ?? this.#settings.nodeId))) this.#onTooOld();
+  }
+
+  /** The look cannot be refused, because a program may need its machine in order to set it up. */
+  #warnOfLook(): void {
+    if (this.#hasWarnedOfLook || !this.#isBehind) return;
+    this.#hasWarnedOfLook = true;
+    this.#warn(
+      'replay_pending',
+      "replica.stateMachine was used before the log was applied, so its state may be incomplete. Await replica.ready() first, or set the option replay: 'before'",
+    );
   }
 
   /**
@@ -449,14 +422,14 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   #onRemoved(): void {
     const message = `was removed from its cluster, and stops. To add it again, ${REPLICA_REMEDIES.addAgain}`;
-    this.#events.emit({ type: 'warning', code: 'removed', message });
+    this.#warn('removed', message);
     void this.stop();
     this.#settings.onRemoved?.();
   }
 
   #warnOfWait(): void {
     const message = this.#member.membership?.waitsFor ?? null;
-    if (message !== null) this.#events.emit({ type: 'warning', code: 'still_waiting', message });
+    if (message !== null) this.#warn('still_waiting', message);
   }
 
   async #change(change: Change): Promise<unknown> {
@@ -467,6 +440,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   async #stop(): Promise<void> {
+    this.#cancelFirstCall();
     this.#leaderWork.close();
     // If the node has no cluster yet, its calls have not begun, so the drain does not wait for them.
     await this.#calls.drain(this.node === null ? 0 : DRAIN_MS);
@@ -475,13 +449,14 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   }
 
   async #close(): Promise<void> {
-    this.#isClosing = true;
+    this.#cancelFirstCall();
     this.#cancelWarning();
     this.#calls.close(this.#failure ?? undefined);
     await this.#member.stopTasks();
     this.#digests.stop();
     this.#pauses.stop();
     await within(this.#clock, CLOSE_MS, this.#member.close());
+    this.#replay.close();
     this.#machine.release();
     this.#settleClosed();
   }
@@ -494,7 +469,7 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 export async function openReplica<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
 ): Promise<LocalReplica<Machine>> {
-  const replica = new LocalReplica({ ...settings, replay: 'before' });
+  const replica = new LocalReplica(settings);
   await replica.openAndReplay();
   return replica;
 }

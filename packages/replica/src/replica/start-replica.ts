@@ -3,7 +3,6 @@ import { isAlone } from '../node/membership-options.ts';
 import { openDirectory } from '../node/open-directory.ts';
 import { checkOptions } from './check-options.ts';
 import { LocalReplica } from './local-replica.ts';
-import type { DoubtfulReplay } from './postponed-replay.ts';
 import { memberOptionsBeforeStart, type ReplicaSettings } from './settings.ts';
 import { withRemedy } from './storage-remedies.ts';
 import type { Replica, ReplicaOptions } from './types.ts';
@@ -20,11 +19,12 @@ export async function startReplica<Machine extends AnyStateMachine>(
 ): Promise<Replica<Machine>> {
   try {
     const settings = checkOptions(options);
-    const first = await (typeof settings.stateMachine === 'function' ? openLocked(settings) : open(settings));
-    if (settings.replay === 'after') return first.replayLater();
-    const doubtful = await first.replayNow();
-    // A running node cannot go back in its log, so a new node takes over the state machine.
-    return doubtful === null ? first : (await open(settings, doubtful)).replayLater(doubtful.why);
+    const replica = await (typeof settings.stateMachine === 'function'
+      ? openLocked(settings)
+      : open(settings));
+    if (settings.replay === 'before') await replica.replayNow();
+    else replica.replayAtFirstCall();
+    return replica;
   } catch (cause) {
     throw withRemedy(cause);
   }
@@ -32,9 +32,8 @@ export async function startReplica<Machine extends AnyStateMachine>(
 
 async function open<Machine extends AnyStateMachine>(
   settings: ReplicaSettings<Machine>,
-  first?: DoubtfulReplay<Machine>,
 ): Promise<LocalReplica<Machine>> {
-  const replica = new LocalReplica(settings, first);
+  const replica = new LocalReplica(settings);
   await replica.open();
   return replica;
 }

@@ -38,10 +38,9 @@ export interface ReplicaOptions<Machine extends AnyStateMachine> {
   /** A state machine in its initial state, or a function that creates one. */
   readonly stateMachine: Machine | (() => Machine);
   /**
-   * When a restart applies the log. `'before'` is recommended, and means that the state is complete when `startReplica`
-   * resolves. Use `'after'` only if `apply` needs something that the program sets up after that call. Without this
-   * option, the log is applied before the call resolves. It is then applied a second time afterwards if `apply` threw,
-   * or if the outcome differs from a stored digest.
+   * When the log is applied. By default, and with `'after'`, that happens when the program first calls an asynchronous
+   * method of the replica other than `stop`, or after ten election timeouts without such a call. With `'before'`, the
+   * commands that this member knew to be committed are applied before `startReplica` resolves.
    */
   readonly replay?: 'before' | 'after' | undefined;
   /** Members and directories with another cluster id are refused. Default `default`. */
@@ -139,7 +138,8 @@ export interface Leadership<Machine extends AnyStateMachine> {
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
   /**
    * The local state, which may be stale. Use {@link Replica.read} to read the current state. Only `apply` may change
-   * the state.
+   * the state. Using this property does not start the replay, so await {@link Replica.ready} first. Throws `stopped` once
+   * the state machine has made the replica fail.
    */
   readonly stateMachine: Machine;
   /** The level of the cluster, according to the entries that this member has applied. */
@@ -149,7 +149,10 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
    * exactly-once semantics.
    */
   propose(command: CommandOf<Machine>, options?: ProposeOptions): Promise<ResultOf<Machine>>;
-  /** A linearizable read: calls `query` once the local copy has everything that was acknowledged before this call. */
+  /**
+   * A linearizable read: calls `query` once the local state has everything that was acknowledged before this call.
+   * Resolves with a deep copy of what `query` returns, which must not contain functions or instances of your classes.
+   */
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
   /** Opens a session for a client that retries through other members. */
   openSession(options?: CallOptions): Promise<number>;

@@ -94,7 +94,7 @@ export class MemberMachine {
       value = query(user as never);
     } finally {
       this.#checkExposed('A query of read()');
-      // The query may have returned a part of the state.
+      // The query may have kept a part of the state.
       this.#isExposed = true;
     }
     const { machine, reference, isOld } = this.#options;
