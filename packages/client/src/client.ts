@@ -16,27 +16,41 @@ import { detached } from './connection/detached.ts';
 import type { ClientEvents, ClientListener } from './connection/events.ts';
 import { hedge } from './connection/hedge.ts';
 import { ReadyWait, type Pending } from './connection/pending.ts';
-import { promised, type CallFor } from './connection/promised.ts';
+import { promised, rejected, type CallFor } from './connection/promised.ts';
 import { SessionManager } from './connection/session-manager.ts';
 import { WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
-import { isSeaworthyError, SeaworthyError } from './errors.ts';
+import { forCaller, isSeaworthyError, SeaworthyError } from './errors.ts';
 import { interceptClient } from './intercept/intercept-methods.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
-import { WRITE_OPTIONS, remainderOf, type ExpiryOptions } from './keys/put-keys.ts';
+import { checkExpiryOptions, remainderOf, type ExpiryOptions } from './keys/put-keys.ts';
 import { casResultOf, foundValueOf, toDeleteResult, toWriteResult } from './keys/single-results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/single-results.ts';
-import { appendWith, casIf, getAt, isExpectation, needsTransaction, putWith } from './keys/single.ts';
+import {
+  checkPutOptions,
+  appendWith,
+  casIf,
+  getAt,
+  isExpectation,
+  needsTransaction,
+  putWith,
+} from './keys/single.ts';
 import type { Expected, PutOptions, PutResult } from './keys/single.ts';
 import { onlyOutcome } from './keys/transaction-results.ts';
-import { isSerializable, checkTimeout, resolveOptions } from './options.ts';
+import {
+  checkCallOptions,
+  checkGetOptions,
+  isSerializable,
+  checkTimeout,
+  resolveOptions,
+} from './options.ts';
 import type { CallOptions, ClientOptions, GetOptions, Settings } from './options.ts';
 import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
 import { callAborted } from './system/timeouts.ts';
 import { traceCall } from './system/tracing.ts';
-import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from './system/unknown-options.ts';
+import { ANY, optionsCheck, type OptionsCheck } from './system/check-options.ts';
 import { Emitter } from './util/emitter.ts';
 import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
 
@@ -46,8 +60,12 @@ const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = 
   onLeader: () => undefined,
 };
 const NO_OPTIONS: CallOptions = {};
-const PUT_OPTIONS = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent', 'previous'];
-const BACKUP_OPTIONS = ['signal', 'key', 'consistency', 'onProgress'];
+const checkBackupOptions = optionsCheck<BackupOptions>({
+  signal: ANY,
+  key: ANY,
+  consistency: ANY,
+  onProgress: ANY,
+});
 /**
  * The timeout of one attempt to open a session. It limits how long the attempt can continue after the writes that wait
  * for it have ended.
@@ -151,7 +169,7 @@ export class Client extends Keyspace {
 
   /** Waits for a connection to the leader or, if only followers can be reached, to a follower. */
   async ready(options: CallOptions = {}): Promise<void> {
-    this.#warn('ready', options);
+    checkCallOptions('ready', options);
     const timeoutMs = this.#admit(options);
     const wait = new ReadyWait({ open: this.#open, timeoutMs, signal: options.signal }, this.#channel);
     this.#channel.whenReady(wait);
@@ -160,8 +178,9 @@ export class Client extends Keyspace {
 
   /** Reads a key, and returns null if it does not exist. Linearizable by default. */
   override get(key: Bytes, options: GetOptions = NO_OPTIONS): Promise<ReadValue | null> {
-    this.#warn('get', options, GET_OPTIONS);
-    if (options?.revision !== undefined) return getAt(this.#backend, key, options);
+    const refusal = refusalOf(checkGetOptions, 'get', options, key);
+    if (refusal !== null) return refusal;
+    if (options.revision !== undefined) return getAt(this.#backend, key, options);
     return promised(() => {
       const serializable = isSerializable(options);
       const request: Request = { op: 'get', key: keyBytes(key), serializable };
@@ -175,7 +194,8 @@ export class Client extends Keyspace {
 
   /** Sets a key. */
   override put(key: Bytes, value: Bytes, options: PutOptions = NO_OPTIONS): Promise<PutResult> {
-    this.#warn('put', options, PUT_OPTIONS);
+    const refusal = refusalOf(checkPutOptions, 'put', options, key);
+    if (refusal !== null) return refusal;
     if (needsTransaction(options)) return putWith(this.#backend, key, value, options);
     return promised(
       () => this.#write({ op: 'put', key: keyBytes(key), value: valueBytes(value) }, options, toWriteResult),
@@ -185,7 +205,8 @@ export class Client extends Keyspace {
 
   /** Appends to a key's value; creates the key if it does not exist. */
   override append(key: Bytes, value: Bytes, options: ExpiryOptions = NO_OPTIONS): Promise<WriteResult> {
-    this.#warn('append', options, WRITE_OPTIONS);
+    const refusal = refusalOf(checkExpiryOptions, 'append', options, key);
+    if (refusal !== null) return refusal;
     if (needsTransaction(options)) return appendWith(this.#backend, key, value, options);
     return promised(
       () =>
@@ -196,7 +217,8 @@ export class Client extends Keyspace {
 
   /** Deletes a key; it need not exist. */
   override delete(key: Bytes, options: CallOptions = NO_OPTIONS): Promise<DeleteResult> {
-    this.#warn('delete', options);
+    const refusal = refusalOf(checkCallOptions, 'delete', options, key);
+    if (refusal !== null) return refusal;
     return promised(() => this.#write({ op: 'delete', key: keyBytes(key) }, options, toDeleteResult), key);
   }
 
@@ -211,7 +233,8 @@ export class Client extends Keyspace {
     value: Bytes,
     options: ExpiryOptions = NO_OPTIONS,
   ): Promise<CasResult> {
-    this.#warn('cas', options, WRITE_OPTIONS);
+    const refusal = refusalOf(checkExpiryOptions, 'cas', options, key);
+    if (refusal !== null) return refusal;
     if (isExpectation(expected) || needsTransaction(options))
       return casIf(this.#backend, key, expected, value, options);
     return promised(() => {
@@ -229,7 +252,7 @@ export class Client extends Keyspace {
    * Discards the history before `revision`. By default the store also compacts itself periodically.
    */
   async compact(revision: number, options: CallOptions = {}): Promise<void> {
-    this.#warn('compact', options);
+    checkCallOptions('compact', options);
     onlyOutcome(
       await this.#backend.transact(bodyOf({ then: [{ compact: revision }] }, encodingOf(NOTHING)), options),
       'compact',
@@ -242,7 +265,7 @@ export class Client extends Keyspace {
    * has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
-    this.#warn('backup', options, BACKUP_OPTIONS);
+    checkBackupOptions('backup', options);
     return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
   }
 
@@ -251,7 +274,7 @@ export class Client extends Keyspace {
   /** Fetches the status of one server. Rejects with `unavailable` if it cannot be reached. */
   async status(endpoint: string, options?: CallOptions): Promise<ServerStatus>;
   async status(endpoint?: string, options: CallOptions = {}): Promise<EndpointStatus[] | ServerStatus> {
-    this.#warn('status', options);
+    checkCallOptions('status', options);
     if (endpoint !== undefined)
       return await this.#status(parseEndpoint(endpoint, this.#settings.scheme), options);
     return await Promise.all(
@@ -271,7 +294,7 @@ export class Client extends Keyspace {
    * advice.
    */
   async examine(options: CallOptions = {}): Promise<readonly Finding[]> {
-    this.#warn('examine', options);
+    checkCallOptions('examine', options);
     const rest = remainderOf(this.#backend, { ...options, timeoutMs: options.timeoutMs ?? Infinity });
     const { members } = await this.members.list({ signal: options.signal, timeoutMs: options.timeoutMs });
     return await examine(this.#settings, members, this.#end.signal, rest());
@@ -282,7 +305,7 @@ export class Client extends Keyspace {
    * Resolves once that member leads.
    */
   async moveLeader(to?: string, options: CallOptions = {}): Promise<LeaderResult> {
-    this.#warn('moveLeader', options);
+    checkCallOptions('moveLeader', options);
     return await this.members.moveLeader(to, options);
   }
 
@@ -310,10 +333,6 @@ export class Client extends Keyspace {
     for (const channel of this.#local.values()) channel.close();
     this.#watching.close();
   };
-
-  #warn(method: string, options: object, known: readonly string[] = CALL_OPTIONS): void {
-    if (options !== NO_OPTIONS) warnOfUnknownOptions(this.#backend, method, options, known);
-  }
 
   #write<Result>(
     request: Request,
@@ -501,3 +520,16 @@ export class Client extends Keyspace {
 }
 
 const NOTHING = new Uint8Array(0);
+
+/**
+ * The rejection for invalid options, or null. The calls on one key are not async functions, which would cost a second
+ * promise, but they too must reject instead of throwing.
+ */
+function refusalOf(check: OptionsCheck, method: string, options: object, key: Bytes): Promise<never> | null {
+  try {
+    if (options !== NO_OPTIONS) check(method, options);
+    return null;
+  } catch (error) {
+    return rejected(forCaller(error, key));
+  }
+}

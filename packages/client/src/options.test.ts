@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import type { Client } from './client.ts';
 import { createClient } from './connect.ts';
 import { clientOptionsOf, resolveOptions, type ClientOptions } from './options.ts';
 import { World } from './testing/world.test.support.ts';
@@ -13,40 +14,41 @@ it('a client warns if TLS is configured but an endpoint does not use it', () => 
   expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('for http://e:1;')]);
 });
 
-/** Collects the warnings of this test. */
-function recordWarnings(): unknown[] {
-  const texts: unknown[] = [];
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation((text) => void texts.push(text));
-  onTestFinished(() => warn.mockRestore());
-  return texts;
-}
-
-const unknown = (method: string, name: string, nearest: string): string =>
-  `${method} ignores the unknown option "${name}" (the nearest known one is "${nearest}")`;
-
-describe('an unknown option', () => {
-  it('causes one warning per method and option name, without failing the call', async () => {
-    const warnings = recordWarnings();
-    const world = new World();
-    await using kv = world.client();
-    for (const keys of [kv, kv.scope('a/'), kv]) {
-      await world.until(keys.put('k', 'v', { ttl: 5, EX: 5, NX: true, absent: undefined } as object));
-      await world.until(keys.put('k', 'v', 'EX' as never));
-      await world.until(keys.get('k', { timeout: 5 } as object));
-    }
-    expect(warnings).toEqual([
-      unknown('put', 'ttl', 'ttlMs'),
-      unknown('put', 'EX', 'ttlMs'),
-      unknown('put', 'NX', 'ifAbsent'),
-      expect.stringContaining('put ignores a string in place of its options'),
-      unknown('get', 'timeout', 'timeoutMs'),
-    ]);
+const refusal = (text: string): unknown =>
+  expect.objectContaining({
+    code: 'invalid_argument',
+    outcome: 'none',
+    message: expect.stringContaining(text) as string,
   });
 
-  it('is reported once, by the method that was called', async () => {
-    const warnings = recordWarnings();
-    const kv = new World().client();
-    await kv.close();
+describe('an unknown option', () => {
+  const connectSocket = (): never => expect.unreachable('something was sent');
+  const unconnected = (): Client =>
+    createClient({ endpoints: 'a:1', connectSocket, requestJson: connectSocket });
+
+  it.each([
+    [{ ttl: 5 }, 'put has no option "ttl"; the nearest is "ttlMs"'],
+    [{ EX: 5 }, 'the nearest is "ttlMs"'],
+    [{ ifNotExists: true }, 'the nearest is "ifAbsent"'],
+    [{ ifAbsent: 'false' }, 'expected ifAbsent to be one of true, false'],
+    ['EX', 'expected the options of put to be an object'],
+    [null, 'expected the options of put to be an object'],
+    [AbortSignal.abort(), 'put has no option'],
+  ])('such as %j makes the call reject, also in a scope', async (options, text) => {
+    await using kv = unconnected();
+    for (const keys of [kv, kv.scope('a/')])
+      await expect(keys.put('k', 'v', options as never)).rejects.toEqual(refusal(text));
+  });
+
+  it('counts as absent if it is undefined', async () => {
+    const world = new World();
+    await using kv = world.client();
+    await world.until(kv.put('k', 'v', { ttl: undefined } as object));
+    expect((await world.until(kv.get('k')))?.text).toBe('v');
+  });
+
+  it('is refused by every method, before anything is sent', async () => {
+    await using kv = unconnected();
     const options = { timeout: 5 } as object;
     const calls = {
       get: () => kv.get('k', { ...options, revision: 1 }),
@@ -59,39 +61,42 @@ describe('an unknown option', () => {
       putMany: () => kv.putMany({ k: 'v' }, options),
       deleteMany: () => kv.deleteMany(['k'], options),
       deleteRange: () => kv.deleteRange({ prefix: 'k' }, options),
-      transaction: () => kv.transaction({}, options),
+      list: () => kv.list(options).next(),
+      count: () => kv.count(options),
+      mirror: () => kv.mirror(options),
+      transaction: () => kv.transaction(() => 1, options),
+      'tx.put': () => kv.transaction((tx) => tx.put('k', 'v', options)),
+      lease: () => kv.lease(options),
       leases: () => kv.leases(options),
+      tryLock: () => kv.tryLock('k', options),
       holderOf: () => kv.holderOf('k', options),
+      register: () => kv.register('k', 'v', options),
+      campaign: () => kv.election('k').campaign('v', options),
+      observe: () => kv.election('k').observe(options).next(),
+      acquire: () => kv.semaphore('k', { permits: 1 }).acquire(options),
       compact: () => kv.compact(1, options),
+      backup: () => kv.backup('never-written', options),
       ready: () => kv.ready(options),
       status: () => kv.status(undefined, options),
       examine: () => kv.examine(options),
       moveLeader: () => kv.moveLeader(undefined, options),
       'members.add': () => kv.members.add('n:1', { ...options, role: 'learner' }),
       'access.setUser': () => kv.access.setUser('u', { ...options, roles: [] }),
+      'access.createToken': () => kv.access.createToken('u', options),
     };
-    for (const call of Object.values(calls)) await expect(call()).rejects.toMatchObject({ code: 'closed' });
-    expect(warnings).toEqual(Object.keys(calls).map((method) => unknown(method, 'timeout', 'timeoutMs')));
+    for (const [method, call] of Object.entries(calls))
+      await expect(call()).rejects.toEqual(refusal(`${method} has no option "timeout"`));
   });
 
-  it('is reported when it is passed to transaction() with a function', async () => {
-    const warnings = recordWarnings();
-    const world = new World();
-    await using kv = world.client();
-    await world.until(kv.transaction(() => 1, { timeout: 5 } as object));
-    expect(warnings).toEqual([unknown('transaction', 'timeout', 'timeoutMs')]);
-  });
-
-  it('of a client is reported once per process, even if it is nested in tls or backoff', () => {
-    const warnings = recordWarnings();
-    const options = { endpoints: 'a:1', timeout: 5, tls: { cer: '' }, backoff: { max: 1 }, username: 'u' };
-    for (let round = 0; round < 2; round++) clientOptionsOf('open', options as ClientOptions);
-    expect(warnings).toEqual([
-      unknown('open', 'timeout', 'timeoutMs'),
-      unknown("open's tls", 'cer', 'cert'),
-      unknown("open's backoff", 'max', 'maxMs'),
-      'open ignores username without a password',
-    ]);
+  it.each([
+    [{ timeout: 5 }, 'open has no option "timeout"; the nearest is "timeoutMs"'],
+    [{ tls: { cer: '' } }, `open's tls has no option "cer"; the nearest is "cert"`],
+    [{ backoff: { max: 1 } }, `open's backoff has no option "max"; the nearest is "maxMs"`],
+    [{ user: 'a', username: 'b', password: 'p' }, 'either user or username'],
+  ])('of a client, such as %j, is refused', (options, text) => {
+    expect(() => clientOptionsOf('open', { endpoints: 'a:1', ...options } as ClientOptions)).toThrow(
+      refusal(text),
+    );
   });
 });
 
@@ -133,7 +138,6 @@ describe('the arguments of a client', () => {
     [null],
     [7400],
   ])('are refused without revealing the password if they are invalid: %j', (target, options) => {
-    recordWarnings();
     expect(() => createClient(target as string, options)).toThrow(
       expect.objectContaining({
         code: 'invalid_argument',

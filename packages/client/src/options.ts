@@ -18,7 +18,7 @@ import type {
 import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
-import { warnOfIgnored, warnOfUnknownOptions } from './system/unknown-options.ts';
+import { ANY, FLAG, optionsCheck, type Rules } from './system/check-options.ts';
 import { warn } from './system/warn.ts';
 
 /** How a client is set up. All times are in milliseconds. */
@@ -100,6 +100,13 @@ export interface GetOptions extends CallOptions {
   readonly revision?: number | undefined;
 }
 
+export const CALL_RULES: Rules<CallOptions> = { timeoutMs: ANY, signal: ANY };
+const READ_RULES: Rules<Omit<GetOptions, 'revision'>> = { ...CALL_RULES, consistency: ANY, endpoint: ANY };
+export const GET_RULES: Rules<GetOptions> = { ...READ_RULES, revision: ANY };
+export const checkCallOptions = optionsCheck<CallOptions>(CALL_RULES);
+export const checkReadOptions = optionsCheck<Omit<GetOptions, 'revision'>>(READ_RULES);
+export const checkGetOptions = optionsCheck<GetOptions>(GET_RULES);
+
 /** Options with every default in place. */
 export interface Settings {
   readonly endpoints: readonly Endpoint[];
@@ -125,59 +132,54 @@ export const MAX_TIMER_MS = 2_147_483_647;
 const MAX_EXTENSIONS = 23;
 const DEFAULT_ENDPOINT = '127.0.0.1:7400';
 
-/** The type makes the compiler keep this list complete. */
-const CLIENT_OPTIONS = Object.keys({
-  endpoints: true,
-  user: true,
-  username: true,
-  password: true,
-  token: true,
-  tls: true,
-  timeoutMs: true,
-  attemptTimeoutMs: true,
-  session: true,
-  discover: true,
-  maxPending: true,
-  backoff: true,
-  tracer: true,
-  interceptors: true,
-  signal: true,
-  clock: true,
-  random: true,
-  connectSocket: true,
-  fetchJson: true,
-  requestJson: true,
-} satisfies Record<keyof ClientOptions, true>);
+const checkClientOptions = optionsCheck<ClientOptions>({
+  endpoints: ANY,
+  user: ANY,
+  username: ANY,
+  password: ANY,
+  token: ANY,
+  tls: ANY,
+  timeoutMs: ANY,
+  attemptTimeoutMs: ANY,
+  session: FLAG,
+  discover: FLAG,
+  maxPending: ANY,
+  backoff: ANY,
+  tracer: ANY,
+  interceptors: ANY,
+  signal: ANY,
+  clock: ANY,
+  random: ANY,
+  connectSocket: ANY,
+  fetchJson: ANY,
+  requestJson: ANY,
+});
+const checkTlsOptions = optionsCheck<ClientTlsOptions>({ ca: ANY, cert: ANY, key: ANY });
+const checkBackoff = optionsCheck<Backoff>({ initialMs: ANY, maxMs: ANY });
 
-/** Merges the arguments of `connect` or `createClient` into one object, and warns about options that have no effect. */
+/** Merges the arguments of `connect` or `createClient` into one object, and refuses options that would have no effect. */
 export function clientOptionsOf(
   method: string,
   target: ClientOptions | ClusterUrl = DEFAULT_ENDPOINT,
   more?: ConnectOptions,
 ): ClientOptions {
-  const extra = typeof more === 'object' ? more : undefined;
+  checkClientOptions(method, more);
   const options = isClusterUrl(target)
-    ? withUrl(target, { ...extra })
-    : extra
-      ? { ...target, ...extra }
+    ? withUrl(target, { ...more })
+    : more
+      ? { ...target, ...more }
       : target;
-  // Warns once per process, because a program may create a client for each request.
-  const warnOf = (where: string, given: unknown, known: readonly string[]): void =>
-    warnOfUnknownOptions(CLIENT_OPTIONS, where, given, known);
-  if (extra === undefined) warnOf(method, more, CLIENT_OPTIONS);
-  warnOf(method, options, CLIENT_OPTIONS);
+  if (typeof options === 'object' && options !== null) checkClientOptions(method, options);
   // Options without `endpoints`, such as `{ host, port }`, are refused. Using the default endpoint would connect to the
   // wrong cluster.
   if (typeof options?.endpoints !== 'string' && !Array.isArray(options?.endpoints))
     throw invalidArgument(`expected a URL, or options with endpoints such as '${DEFAULT_ENDPOINT}'`);
-  const { tls, backoff, username, user, password } = options;
-  if ((tls as unknown) !== true) warnOf(`${method}'s tls`, tls, ['ca', 'cert', 'key']);
-  warnOf(`${method}'s backoff`, backoff, ['initialMs', 'maxMs']);
-  if (username === undefined || username === user) return options;
-  if (user === undefined && password !== undefined) return { ...options, user: username };
-  const why = user === undefined ? 'without a password' : 'when user is given';
-  warnOfIgnored(CLIENT_OPTIONS, `${method} ignores username ${why}`);
-  return options;
+  const { tls, backoff, username, user } = options;
+  if ((tls as unknown) !== true) checkTlsOptions(`${method}'s tls`, tls);
+  checkBackoff(`${method}'s backoff`, backoff);
+  if (username === undefined) return options;
+  if (user !== undefined && user !== username) throw invalidArgument('expected either user or username');
+  return { ...options, user: username };
 }
 
 function withUrl(url: ClusterUrl, options: Partial<ClientOptions>): ClientOptions {

@@ -162,7 +162,7 @@ function portablePath(from, to) {
 }
 
 /** The licences of all packages that contributed files to the bundle. */
-function licencesOf(files) {
+export function licencesOf(files) {
   const roots = new Set(
     files.flatMap((file) => /^.*node_modules[\\/](?:@[^\\/]+[\\/])?[^\\/]+/.exec(file) ?? []),
   );

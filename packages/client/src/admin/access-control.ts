@@ -1,6 +1,6 @@
 import { invalidArgument } from '../errors.ts';
-import type { CallOptions, Settings } from '../options.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { CALL_RULES, checkCallOptions, type CallOptions, type Settings } from '../options.ts';
+import { ANY, FLAG, optionsCheck } from '../system/check-options.ts';
 import { isGarbled } from '../util/byte-strings.ts';
 import { JsonApi, type JsonCall } from './http/json-api.ts';
 import type { JsonFields } from './http/json-fields.ts';
@@ -83,6 +83,14 @@ export interface Token {
   readonly leftMs: number | null;
 }
 
+const checkEnableOptions = optionsCheck<NonNullable<Parameters<AccessControl['enable']>[0]>>({
+  ...CALL_RULES,
+  strict: FLAG,
+});
+const checkUserOptions = optionsCheck<UserOptions>({ ...CALL_RULES, password: ANY, roles: ANY, when: ANY });
+const checkRoleOptions = optionsCheck<RoleOptions>({ ...CALL_RULES, when: ANY });
+const checkTokenOptions = optionsCheck<TokenOptions>({ ...CALL_RULES, ttlMs: ANY, note: ANY });
+
 /**
  * Manages users, roles and tokens. Once access control is on, every method except {@link status} needs the role `root`.
  * The one exception is that users may change their own password, for which they must give the old password.
@@ -96,7 +104,7 @@ export class AccessControl {
   }
 
   async status(options: CallOptions = {}): Promise<AccessStatus> {
-    this.#warn('status', options);
+    checkCallOptions('access.status', options);
     return statusIn(await this.#request({ method: 'GET', path: 'access' }, options));
   }
 
@@ -108,7 +116,7 @@ export class AccessControl {
    * is omitted.
    */
   async enable(options: CallOptions & { readonly strict?: boolean | undefined } = {}): Promise<AccessStatus> {
-    this.#warn('enable', options, 'strict');
+    checkEnableOptions('access.enable', options);
     return statusIn(
       await this.#request(
         { method: 'POST', path: 'access', body: { enabled: true, strict: options.strict } },
@@ -118,14 +126,14 @@ export class AccessControl {
   }
 
   async disable(options: CallOptions = {}): Promise<AccessStatus> {
-    this.#warn('disable', options);
+    checkCallOptions('access.disable', options);
     return statusIn(
       await this.#request({ method: 'POST', path: 'access', body: { enabled: false } }, options),
     );
   }
 
   async users(options: CallOptions = {}): Promise<readonly User[]> {
-    this.#warn('users', options);
+    checkCallOptions('access.users', options);
     const answer = await this.#request({ method: 'GET', path: 'users' }, options);
     return answer.objects('users', 'a user').map((user) => ({
       name: user.text('name'),
@@ -136,7 +144,7 @@ export class AccessControl {
 
   /** Creates or changes a user. */
   async setUser(name: string, options: UserOptions = {}): Promise<void> {
-    this.#warn('setUser', options, 'password', 'roles', 'when');
+    checkUserOptions('access.setUser', options);
     const { password, roles, when } = options;
     if (isGarbled(password ?? ''))
       throw invalidArgument(
@@ -147,13 +155,13 @@ export class AccessControl {
 
   /** Deletes a user with its tokens. */
   async deleteUser(name: string, options: CallOptions = {}): Promise<void> {
-    this.#warn('deleteUser', options);
+    checkCallOptions('access.deleteUser', options);
     await this.#request({ method: 'DELETE', path: `users/${encodeURIComponent(name)}` }, options);
   }
 
   /** All roles but `root`. */
   async roles(options: CallOptions = {}): Promise<readonly Role[]> {
-    this.#warn('roles', options);
+    checkCallOptions('access.roles', options);
     const answer = await this.#request({ method: 'GET', path: 'roles' }, options);
     return answer.objects('roles', 'a role').map((role) => ({
       name: role.text('name'),
@@ -163,18 +171,18 @@ export class AccessControl {
 
   /** Creates a role, or replaces all of its permissions. */
   async setRole(name: string, permissions: readonly Permission[], options: RoleOptions = {}): Promise<void> {
-    this.#warn('setRole', options, 'when');
+    checkRoleOptions('access.setRole', options);
     const { when } = options;
     await this.#request({ method: 'POST', path: 'roles', body: { name, permissions, when } }, options);
   }
 
   async deleteRole(name: string, options: CallOptions = {}): Promise<void> {
-    this.#warn('deleteRole', options);
+    checkCallOptions('access.deleteRole', options);
     await this.#request({ method: 'DELETE', path: `roles/${encodeURIComponent(name)}` }, options);
   }
 
   async tokens(options: CallOptions = {}): Promise<readonly Token[]> {
-    this.#warn('tokens', options);
+    checkCallOptions('access.tokens', options);
     const answer = await this.#request({ method: 'GET', path: 'tokens' }, options);
     return answer.objects('tokens', 'a token').map((token) => ({
       id: token.text('id'),
@@ -186,7 +194,7 @@ export class AccessControl {
 
   /** Creates a token that authenticates as `user`. */
   async createToken(user: string, options: TokenOptions = {}): Promise<NewToken> {
-    this.#warn('createToken', options, 'ttlMs', 'note');
+    checkTokenOptions('access.createToken', options);
     const { ttlMs, note } = options;
     const answer = await this.#request(
       { method: 'POST', path: 'tokens', body: { user, ttlMs, note } },
@@ -196,12 +204,8 @@ export class AccessControl {
   }
 
   async deleteToken(id: string, options: CallOptions = {}): Promise<void> {
-    this.#warn('deleteToken', options);
+    checkCallOptions('access.deleteToken', options);
     await this.#request({ method: 'DELETE', path: `tokens/${encodeURIComponent(id)}` }, options);
-  }
-
-  #warn(method: string, options: object, ...known: readonly string[]): void {
-    warnOfUnknownOptions(this, `access.${method}`, options, [...CALL_OPTIONS, ...known]);
   }
 
   async #request(call: JsonCall, options: CallOptions): Promise<JsonFields> {

@@ -18,6 +18,6 @@ export function promised<Result>(begin: () => CallFor<Result>, key?: string | Ui
   }
 }
 
-async function rejected(error: unknown): Promise<never> {
+export async function rejected(error: unknown): Promise<never> {
   throw error;
 }

@@ -1,5 +1,5 @@
 import { forCaller, invalidArgument, SeaworthyError } from '../errors.ts';
-import { warnOfIgnored, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { ANY, optionsCheck } from '../system/check-options.ts';
 import { binaryString, compareBytes } from '../util/byte-strings.ts';
 import { MAX_ACTIONS, toRange, toTransaction } from '../wire/index.ts';
 import type { Action, Comparison, Condition, Encoding, KeyRange, Transaction } from '../wire/index.ts';
@@ -8,11 +8,11 @@ import { valueBytes, type Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
 import { keysIn, rangeAfter, type ListOptions } from './list.ts';
 import { writtenItem, type WrittenValue } from './plain-item.ts';
-import { isLeaseFor, newLeaseFor, refuseIfAbsent, type ExpiryOptions } from './put-keys.ts';
+import { isLeaseFor, newLeaseFor, type ExpiryOptions } from './put-keys.ts';
 import { contains, ReadSet, type Interval } from './read-set.ts';
 import type { TransactionDeadline } from './transaction-deadline.ts';
 import { onlyOutcome } from './transaction-results.ts';
-import { checkDraftList, checkExpiry, checkPlan } from './validate.ts';
+import { checkBounds, checkExpiry, checkPlan, SCAN_RULES } from './validate.ts';
 
 /** A key as a transaction reads it. A key that the transaction itself has written has no revisions yet. */
 export type DraftItem = WrittenValue & Partial<KeyValue>;
@@ -33,7 +33,10 @@ interface Page {
   readonly next: Uint8Array | null;
 }
 
-const PUT_OPTIONS = ['lease', 'ttlMs', 'ifAbsent'];
+const checkListOptions = optionsCheck<DraftListOptions>(SCAN_RULES);
+const checkPutOptions = optionsCheck<Pick<ExpiryOptions, 'lease' | 'ttlMs'>>({ lease: ANY, ttlMs: ANY });
+/** For methods that take no options, but can be given some in plain JavaScript. */
+export const checkNoOptions = optionsCheck<object>({});
 const NO_VALUE = new Uint8Array(0);
 
 /**
@@ -71,7 +74,7 @@ export class Draft {
   get(key: Bytes): Promise<DraftItem | null>;
   async get(key: Bytes, options?: unknown): Promise<DraftItem | null> {
     this.#checkOpen('get');
-    this.warnOfOptions('get', options);
+    checkNoOptions('tx.get', options);
     const whole = this.#wholeKey(key);
     const name = binaryString(whole);
     const write = this.#writes.get(name);
@@ -93,7 +96,8 @@ export class Draft {
    */
   list(options: DraftListOptions = {}): AsyncGenerator<DraftItem, void, undefined> {
     this.#checkOpen('list');
-    checkDraftList(options);
+    checkListOptions('tx.list', options);
+    checkBounds('a range', options);
     const { limit = Infinity, reverse = false, keysOnly = false } = options;
     const { key, end } = toRange(keysIn(options), this.#encoding);
     const range = { key: new Uint8Array(key), end: new Uint8Array(end ?? NO_VALUE) };
@@ -102,9 +106,8 @@ export class Draft {
 
   put(key: Bytes, value: Bytes, options: Pick<ExpiryOptions, 'lease' | 'ttlMs'> = {}): void {
     this.#checkOpen('put');
-    warnOfUnknownOptions(this.#backend, 'tx.put', options, PUT_OPTIONS);
+    checkPutOptions('tx.put', options);
     const whole = this.#wholeKey(key);
-    refuseIfAbsent('tx.put', options);
     const lease = this.#leaseOf(whole, options);
     const write = { key: whole, value: new Uint8Array(valueBytes(value)), lease };
     this.#writes.set(binaryString(write.key), write);
@@ -113,7 +116,7 @@ export class Draft {
   delete(key: Bytes): void;
   delete(key: Bytes, options?: unknown): void {
     this.#checkOpen('delete');
-    this.warnOfOptions('delete', options);
+    checkNoOptions('tx.delete', options);
     const whole = this.#wholeKey(key);
     this.#writes.set(binaryString(whole), { key: whole, value: null, lease: 0 });
   }
@@ -296,12 +299,6 @@ export class Draft {
   /** A copy, because the caller may reuse its buffer before the transaction is sent. */
   #wholeKey(key: Bytes): Uint8Array {
     return new Uint8Array(this.#encoding.key(key));
-  }
-
-  /** @internal Warns if options are passed to a method that takes none, which is possible in plain JavaScript. */
-  warnOfOptions(method: string, options: unknown): void {
-    if (typeof options === 'object' && options !== null)
-      warnOfIgnored(this.#backend, `tx.${method} takes no options, and ignores those that it was given`);
   }
 
   #checkOpen(method: string): void {

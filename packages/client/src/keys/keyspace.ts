@@ -1,12 +1,12 @@
 import { keysOrNone, startOfRange } from '../intercept/call-keys.ts';
 import { MethodInterceptor } from '../intercept/intercept-methods.ts';
-import type { CallOptions, GetOptions } from '../options.ts';
+import { checkCallOptions, checkReadOptions, type CallOptions, type GetOptions } from '../options.ts';
 import { Election, type ElectionOptions } from '../recipes/election.ts';
 import { Mirror, type MirrorOptions } from '../recipes/mirror.ts';
 import { Registration } from '../recipes/registration.ts';
 import { Semaphore, type SemaphoreOptions } from '../recipes/semaphore.ts';
 import { withLock, type HeldLock } from '../recipes/with-lock.ts';
-import { CALL_OPTIONS, GET_OPTIONS, READ_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { ANY, optionsCheck } from '../system/check-options.ts';
 import { JsonCodec, type ScopeOptions } from '../typed/json-codec.ts';
 import { TypedScope } from '../typed/typed-scope.ts';
 import { encodeTransaction, isReadOnly, toRange, toTransaction, type Encoding } from '../wire/index.ts';
@@ -15,11 +15,11 @@ import type { Bytes } from './bytes.ts';
 import { deleteRange, type DeleteRangeResult } from './delete-range.ts';
 import type { Draft } from './draft.ts';
 import type { KeyValue } from './key-value.ts';
-import { Lease, type LeaseOptions } from './lease.ts';
+import { checkLease, Lease, type LeaseOptions } from './lease.ts';
 import { count, keysIn, list, type ListOptions, type RangeOptions } from './list.ts';
 import { holderOf } from './lock-holder.ts';
 import type { LockQueue } from './lock-queue.ts';
-import { Lock, type LockOptions } from './lock.ts';
+import { checkLock, Lock, type LockOptions } from './lock.ts';
 import {
   deleteMany,
   getMany,
@@ -32,11 +32,11 @@ import {
 import { incrementExpiring } from './modify.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { withoutPrefix } from './plain-item.ts';
-import { WRITE_OPTIONS, hasExpiry, refuseIfAbsent, type ExpiryOptions } from './put-keys.ts';
+import { checkExpiryOptions, hasExpiry, type ExpiryOptions } from './put-keys.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './single-results.ts';
 import { onKey, type Expected, type PutOptions, type PutResult } from './single.ts';
 import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
-import { checkDeletion, checkLease, checkLock, checkPlan } from './validate.ts';
+import { checkDeletion, checkPlan } from './validate.ts';
 import { Watch, type WatchOptions } from './watch.ts';
 
 /** The number after an increment. */
@@ -44,8 +44,7 @@ export interface IncrementResult extends WriteResult {
   readonly value: number;
 }
 
-const COUNT_OPTIONS = [...GET_OPTIONS, 'prefix', 'from', 'to'];
-const SCOPE_OPTIONS = ['schema', 'onInvalid'];
+const checkScopeOptions = optionsCheck<ScopeOptions>({ schema: ANY, onInvalid: ANY });
 
 /** The operations on keys, for a whole cluster or for a prefix within it. */
 export abstract class Keyspace {
@@ -109,10 +108,7 @@ export abstract class Keyspace {
 
   /** The number of keys in a range. */
   async count(options: RangeOptions & GetOptions = {}): Promise<number> {
-    const keys = await count(this.#backend(), this.#encoding, options);
-    // `count` accepts the options of `list`, but some of them have no effect here.
-    warnOfUnknownOptions(this.#backend(), 'count', options, COUNT_OPTIONS);
-    return keys;
+    return await count(this.#backend(), this.#encoding, options);
   }
 
   /** Streams the changes of a key or a range as they happen. */
@@ -132,10 +128,9 @@ export abstract class Keyspace {
    */
   async increment(key: Bytes, by = 1, options: ExpiryOptions = {}): Promise<IncrementResult> {
     const backend = this.#backend();
-    warnOfUnknownOptions(backend, 'increment', options, WRITE_OPTIONS);
+    checkExpiryOptions('increment', options);
     return await onKey(key, async () => {
       const body = this.#body({ then: [{ increment: key, by }] });
-      refuseIfAbsent('increment', options);
       if (hasExpiry(options))
         return await incrementExpiring(backend, ownKey(key, this.#encoding), by, options);
       const answer = await backend.transact(body, options);
@@ -148,7 +143,7 @@ export abstract class Keyspace {
    * (50,000), and otherwise in batches.
    */
   async deleteRange(range: RangeOptions, options: CallOptions = {}): Promise<DeleteRangeResult> {
-    warnOfUnknownOptions(this.#backend(), 'deleteRange', options, CALL_OPTIONS);
+    checkCallOptions('deleteRange', options);
     checkDeletion(range);
     return await deleteRange(this.#backend(), toRange(keysIn(range), this.#encoding), options);
   }
@@ -169,18 +164,13 @@ export abstract class Keyspace {
   ): Promise<unknown> {
     const backend = this.#backend();
     if (typeof what === 'function') {
-      warnOfUnknownOptions(backend, 'transaction', options, CALL_OPTIONS);
+      checkCallOptions('transaction', options);
       return await transactOptimistically(backend, this.#encoding, what, options);
     }
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
     const body = encodeTransaction(transaction);
-    warnOfUnknownOptions(
-      backend,
-      'transaction',
-      options,
-      isReadOnly(transaction) ? READ_OPTIONS : CALL_OPTIONS,
-    );
+    (isReadOnly(transaction) ? checkReadOptions : checkCallOptions)('transaction', options);
     // A read-only transaction need not go through the log.
     const answer = await (isReadOnly(transaction)
       ? backend.query(body, options)
@@ -193,26 +183,26 @@ export abstract class Keyspace {
    * the lease ends.
    */
   async lease(options: LeaseOptions = {}): Promise<Lease> {
-    checkLease(options);
+    checkLease('lease', options);
     return await Lease.begin(this.#backend(), this.#encoding, options);
   }
 
   /** The ids of all leases, including those of other scopes. */
   async leases(options: CallOptions = {}): Promise<readonly number[]> {
-    warnOfUnknownOptions(this.#backend(), 'leases', options, READ_OPTIONS);
+    checkReadOptions('leases', options);
     const body = encodeTransaction({ if: [], then: [{ do: 'leases' }], else: [] });
     return onlyOutcome(await this.#backend().query(body, options), 'leases').leases;
   }
 
   /** Waits for a lock and holds it until it is released: `await using lock = await kv.lock('name')`. */
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
-    checkLock(name, options);
+    checkLock('lock', name, options);
     return await Lock.acquire(this.#queue(name), options);
   }
 
   /** Acquires a lock if it is free now. Returns null if it is already held. */
   async tryLock(name: string, options: LockOptions = {}): Promise<Lock | null> {
-    checkLock(name, options);
+    checkLock('tryLock', name, options);
     return await Lock.tryAcquire(this.#queue(name), options);
   }
 
@@ -225,7 +215,7 @@ export abstract class Keyspace {
     run: (lock: HeldLock) => Promise<Result> | Result,
     options: LockOptions = {},
   ): Promise<Result> {
-    if (typeof run === 'function') checkLock(name, options);
+    if (typeof run === 'function') checkLock('withLock', name, options);
     return await withLock(this.#queue(name), run, options);
   }
 
@@ -249,8 +239,8 @@ export abstract class Keyspace {
 
   /** The key and value of a lock's holder; null if the lock is free. */
   async holderOf(name: string, options: CallOptions = {}): Promise<KeyValue | null> {
-    checkLock(name);
-    warnOfUnknownOptions(this.#backend(), 'holderOf', options, READ_OPTIONS);
+    checkLock('holderOf', name);
+    checkReadOptions('holderOf', options);
     return await holderOf(this.#queue(name), options);
   }
 
@@ -266,11 +256,11 @@ export abstract class Keyspace {
     options?: ScopeOptions<Input, Output>,
   ): Keyspace | TypedScope<Input, Output> {
     const scope: Keyspace = new Scope(this, this.#backend, this.#encoding, prefix);
-    if (typeof options !== 'object' || options === null) return scope;
-    // If a schema is passed instead of the options, the codec refuses it.
-    const codec = 'schema' in options || '~standard' in options ? new JsonCodec(options) : undefined;
-    warnOfUnknownOptions(this.#backend(), 'scope', options, SCOPE_OPTIONS);
-    return codec === undefined ? scope : scope.#typed(codec);
+    if (options === undefined) return scope;
+    // The codec comes first, because it explains the usual mistake of passing a schema instead of the options.
+    const codec = new JsonCodec(options);
+    checkScopeOptions('scope', options);
+    return scope.#typed(codec);
   }
 
   #typed<Input, Output>(codec: JsonCodec<Input, Output>): TypedScope<Input, Output> {

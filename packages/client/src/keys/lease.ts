@@ -1,7 +1,7 @@
 import { forCaller, isSeaworthyError, SeaworthyError } from '../errors.ts';
-import { MAX_TIMER_MS, type CallOptions } from '../options.ts';
+import { CALL_RULES, checkTimeout, MAX_TIMER_MS, type CallOptions } from '../options.ts';
 import { callAborted, sleepUnlessAborted } from '../system/timeouts.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { ANY, optionsCheck, type Rules } from '../system/check-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
 import { bodyOf, type Backend, type TransactionPlan } from './backend.ts';
@@ -9,10 +9,19 @@ import type { Bytes } from './bytes.ts';
 import { remainderOf } from './put-keys.ts';
 import { backOff, isTransient } from './retry.ts';
 import { onlyOutcome } from './transaction-results.ts';
+import { LEASE_TTL } from './validate.ts';
 
 export interface LeaseOptions extends CallOptions {
   /** The lease expires if it is not renewed for this many milliseconds. Default 10 s. */
   readonly ttlMs?: number | undefined;
+}
+
+export const LEASE_RULES: Rules<LeaseOptions> = { ...CALL_RULES, ttlMs: LEASE_TTL };
+const checkLeaseOptions = optionsCheck<LeaseOptions>(LEASE_RULES);
+
+export function checkLease(method: string, options: LeaseOptions): void {
+  checkLeaseOptions(method, options);
+  if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs);
 }
 
 export interface ReleaseOptions extends CallOptions {
@@ -34,7 +43,7 @@ const ABORTED_GRANT_MS = 10_000;
 const MAX_URGENT_WAITERS = 256;
 /** For each client, the leases that only hold a waiter's place in a queue. */
 const waiting = new WeakMap<Backend, Set<Lease>>();
-const RELEASE_OPTIONS = [...CALL_OPTIONS, 'onError'];
+export const checkReleaseOptions = optionsCheck<ReleaseOptions>({ ...CALL_RULES, onError: ANY });
 
 /**
  * A lease with automatic keep-alive. Keys that are put with it are deleted when it ends. It is
@@ -174,7 +183,7 @@ export class Lease implements AsyncDisposable {
    * soon as it can. If it is called repeatedly or concurrently, each call waits and reports errors separately.
    */
   async release(options: ReleaseOptions = {}): Promise<void> {
-    warnOfUnknownOptions(this.#backend, 'release', options, RELEASE_OPTIONS);
+    checkReleaseOptions('release', options);
     const { onError, timeoutMs, signal } = options;
     this.#released.abort();
     if (this.#lost.signal.aborted) return;

@@ -1,11 +1,12 @@
-import type { GetOptions } from '../options.ts';
+import { GET_RULES, type GetOptions } from '../options.ts';
+import { FLAG, optionsCheck } from '../system/check-options.ts';
 import { abortedBy } from '../system/timeouts.ts';
 import { toRange, encodeTransaction, type Encoding, type KeyRange, type Keys } from '../wire/index.ts';
 import type { Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { readPlain, readRaw, type KeyValue } from './key-value.ts';
 import { onlyOutcome } from './transaction-results.ts';
-import { checkList } from './validate.ts';
+import { checkBounds, RANGE_RULES, SCAN_RULES, WHOLE } from './validate.ts';
 
 /**
  * Selects the keys that begin with `prefix`, or the keys from `from` up to but not including `to`. Without these
@@ -33,6 +34,18 @@ export interface ListOptions extends RangeOptions, GetOptions {
   readonly raw?: boolean | undefined;
 }
 
+const checkListOptions = optionsCheck<ListOptions>({
+  ...SCAN_RULES,
+  ...GET_RULES,
+  revision: WHOLE,
+  raw: FLAG,
+});
+const checkCountOptions = optionsCheck<RangeOptions & GetOptions>({
+  ...RANGE_RULES,
+  ...GET_RULES,
+  revision: WHOLE,
+});
+
 export function keysIn({ prefix, from, to }: RangeOptions): Keys<Bytes> {
   return prefix === undefined ? { from, to } : { prefix };
 }
@@ -43,7 +56,8 @@ export async function* list(
   encoding: Encoding<Bytes>,
   options: ListOptions,
 ): AsyncGenerator<KeyValue, void, undefined> {
-  checkList(options);
+  checkListOptions('list', options);
+  checkBounds('a range', options);
   const { limit = Infinity, reverse = false, keysOnly = false } = options;
   let range: KeyRange | null = toRange(keysIn(options), encoding);
   let revision = options.revision ?? 0;
@@ -69,9 +83,10 @@ export async function* list(
 export async function count(
   backend: Backend,
   encoding: Encoding<Bytes>,
-  options: ListOptions,
+  options: RangeOptions & GetOptions,
 ): Promise<number> {
-  checkList(options);
+  checkCountOptions('count', options);
+  checkBounds('a range', options);
   let range: KeyRange | null = toRange(keysIn(options), encoding);
   let revision = options.revision ?? 0;
   let sum = 0;

@@ -1,5 +1,6 @@
-import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { CallOptions } from '../options.ts';
+import { invalidArgument, forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { checkTimeout, type CallOptions } from '../options.ts';
+import { optionsCheck } from '../system/check-options.ts';
 import { abortAfter } from '../system/timeouts.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
@@ -7,12 +8,13 @@ import { pinnedToScope } from '../wire/plain.ts';
 import { bodyOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { withGrace } from './grace.ts';
-import { Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
+import { checkReleaseOptions, LEASE_RULES, Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
 import { untilLost } from './lock-key.ts';
 import { describeQueue, type LockQueue } from './lock-queue.ts';
 import { enqueue, hasRoom } from './lock-waiter.ts';
 import { remainderOf } from './put-keys.ts';
 import { backOff, isTransient } from './retry.ts';
+import { BYTES } from './validate.ts';
 
 /** A create revision that no key has. */
 const NO_TOKEN = Number.MAX_SAFE_INTEGER;
@@ -20,6 +22,15 @@ const NO_TOKEN = Number.MAX_SAFE_INTEGER;
 export interface LockOptions extends LeaseOptions {
   /** The value of the holder's key, visible to other clients. Default: empty. */
   readonly value?: Bytes | undefined;
+}
+
+const checkLockOptions = optionsCheck<LockOptions>({ ...LEASE_RULES, value: BYTES });
+
+export function checkLock(method: string, name: unknown, options: LockOptions = {}): void {
+  if (typeof name !== 'string' || name === '')
+    throw invalidArgument('expected the name of a lock to be a string that is not empty');
+  checkLockOptions(method, options);
+  if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs);
 }
 
 /**
@@ -146,6 +157,7 @@ export class Lock implements AsyncDisposable {
    * {@link Lease.release}.
    */
   async release(options: ReleaseOptions = {}): Promise<void> {
+    checkReleaseOptions('release', options);
     this.#released.abort();
     await this.#lease.release(options);
   }

@@ -1,12 +1,12 @@
 import { invalidArgument, isSeaworthyError, SeaworthyError } from '../errors.ts';
-import type { CallOptions, GetOptions } from '../options.ts';
-import { CALL_OPTIONS, GET_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { checkCallOptions, checkGetOptions, type CallOptions, type GetOptions } from '../options.ts';
+import { FLAG, optionsCheck } from '../system/check-options.ts';
 import { encodeTransaction, type Action, type Answer, type Encoding } from '../wire/index.ts';
 import type { Backend } from './backend.ts';
 import { keyBytes, type Bytes } from './bytes.ts';
 import type { DeleteRangeResult } from './delete-range.ts';
 import type { KeyValue } from './key-value.ts';
-import { putKeys, readOf, remainderOf, WRITE_OPTIONS, type Entry, type ExpiryOptions } from './put-keys.ts';
+import { putKeys, readOf, remainderOf, EXPIRY_RULES, type Entry, type ExpiryOptions } from './put-keys.ts';
 import type { WriteResult } from './single-results.ts';
 import { toTransactionResult } from './transaction-results.ts';
 import { checkRevision } from './validate.ts';
@@ -18,6 +18,8 @@ export interface PutManyOptions extends ExpiryOptions {
   /** Writes only if none of the keys exists. An existing key is not an error, but is reported in `succeeded`. */
   readonly ifAbsent?: boolean | undefined;
 }
+
+const checkPutManyOptions = optionsCheck<PutManyOptions>({ ...EXPIRY_RULES, ifAbsent: FLAG });
 
 export interface PutManyResult extends WriteResult {
   /** With `ifAbsent`: whether the keys were written. */
@@ -38,7 +40,7 @@ export async function getMany(
   keys: Iterable<Bytes>,
   options: GetOptions,
 ): Promise<(KeyValue | null)[]> {
-  warnOfUnknownOptions(backend, 'getMany', options, GET_OPTIONS);
+  checkGetOptions('getMany', options);
   return await readKeys(backend, encodeKeys(keys, encoding), encoding.scope.length, options);
 }
 
@@ -81,7 +83,7 @@ export async function putMany(
   entries: Entries,
   options: PutManyOptions,
 ): Promise<PutManyResult> {
-  warnOfUnknownOptions(backend, 'putMany', options, WRITE_OPTIONS);
+  checkPutManyOptions('putMany', options);
   const ifAbsent = Boolean(options.ifAbsent);
   // With `ifAbsent`, each key needs a condition as well as a put, so the limit is halved.
   const pairs = ifAbsent
@@ -100,7 +102,7 @@ export async function deleteMany(
   keys: Iterable<Bytes>,
   options: CallOptions,
 ): Promise<DeleteRangeResult> {
-  warnOfUnknownOptions(backend, 'deleteMany', options, CALL_OPTIONS);
+  checkCallOptions('deleteMany', options);
   const deletions = withinLimit('deleteMany', encodeKeys(keys, encoding)).map(
     (key) => ({ do: 'delete', range: { key, end: null }, previous: false }) as const,
   );

@@ -3,9 +3,9 @@
  * lease in the same transaction. A refused put therefore leaves no lease behind. The client chooses the lease's id,
  * because a transaction cannot refer to an id that the store chooses.
  */
-import { invalidArgument, isSeaworthyError } from '../errors.ts';
-import { checkTimeout, type CallOptions } from '../options.ts';
-import { CALL_OPTIONS } from '../system/unknown-options.ts';
+import { isSeaworthyError } from '../errors.ts';
+import { CALL_RULES, checkTimeout, type CallOptions } from '../options.ts';
+import { ANY, optionsCheck, type Rules } from '../system/check-options.ts';
 import {
   encodeTransaction,
   FIRST_LONG_LEASE,
@@ -29,20 +29,8 @@ export interface ExpiryOptions extends CallOptions {
   readonly ttlMs?: number | undefined;
 }
 
-/**
- * `ifAbsent` is listed even for writes that do not support it. They refuse the option with an error, so it must not be
- * reported as ignored.
- */
-export const WRITE_OPTIONS: readonly string[] = [...CALL_OPTIONS, 'lease', 'ttlMs', 'ifAbsent'];
-
-/** For writes that do not support `ifAbsent`. Ignoring the option would change a key that the caller wants to keep. */
-export function refuseIfAbsent(
-  method: string,
-  options: ExpiryOptions & { readonly ifAbsent?: unknown },
-): void {
-  if (options.ifAbsent)
-    throw invalidArgument(`${method} has no ifAbsent; use put, or read the key in a transaction`);
-}
+export const EXPIRY_RULES: Rules<ExpiryOptions> = { ...CALL_RULES, lease: ANY, ttlMs: ANY };
+export const checkExpiryOptions = optionsCheck<ExpiryOptions>(EXPIRY_RULES);
 
 /** Whether the options give a write an expiry. Throws if the expiry is invalid. */
 export function hasExpiry(options: ExpiryOptions): boolean {

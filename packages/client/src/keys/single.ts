@@ -1,12 +1,13 @@
 import { forCaller } from '../errors.ts';
 import type { GetOptions } from '../options.ts';
+import { FLAG, optionsCheck } from '../system/check-options.ts';
 import { toTransaction, type Condition } from '../wire/index.ts';
 import { bodyOf, encodingOf, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import type { KeyValue } from './key-value.ts';
 import { entryOf, ownKey, readKeys } from './many.ts';
 import { appendExpiring } from './modify.ts';
-import { firstItemOf, hasExpiry, refuseIfAbsent, putKeys, type ExpiryOptions } from './put-keys.ts';
+import { EXPIRY_RULES, firstItemOf, hasExpiry, putKeys, type ExpiryOptions } from './put-keys.ts';
 import type { CasResult, ReadValue, WriteResult } from './single-results.ts';
 import { checkPlan } from './validate.ts';
 
@@ -16,6 +17,8 @@ export interface PutOptions extends ExpiryOptions {
   /** Writes only if the key does not exist. An existing key is not an error, but is reported in `succeeded`. */
   readonly ifAbsent?: boolean | undefined;
 }
+
+export const checkPutOptions = optionsCheck<PutOptions>({ ...EXPIRY_RULES, previous: FLAG, ifAbsent: FLAG });
 
 export interface PutResult extends WriteResult {
   /** The key's previous state, if requested; null if the key did not exist. */
@@ -85,8 +88,6 @@ export async function casIf(
   options: ExpiryOptions,
 ): Promise<CasResult> {
   const result = await onKey(key, () => {
-    // If null is expected, `ifAbsent` is merely redundant.
-    if (expected !== null) refuseIfAbsent('cas', options);
     const wanted =
       expected === null ? { exists: false } : isExpectation(expected) ? expected : { value: expected };
     const plan = { if: [{ of: key, ...wanted }], then: [{ put: key, value }] };
@@ -104,7 +105,6 @@ export async function appendWith(
   options: ExpiryOptions,
 ): Promise<WriteResult> {
   return await onKey(key, async () => {
-    refuseIfAbsent('append', options);
     if (hasExpiry(options)) return await appendExpiring(backend, ...entryOf(key, value, UNSCOPED), options);
     const { revision } = await backend.transact(
       bodyOf({ then: [{ append: key, value }] }, UNSCOPED),

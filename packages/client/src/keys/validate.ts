@@ -1,5 +1,6 @@
 import { invalidArgument, SeaworthyError } from '../errors.ts';
-import { checkTimeout, MAX_TIMER_MS } from '../options.ts';
+import { MAX_TIMER_MS } from '../options.ts';
+import { FLAG, oneOf, type Rule } from '../system/check-options.ts';
 import { compareBytes } from '../util/byte-strings.ts';
 import { MAX_DEPTH } from '../wire/index.ts';
 import { valueBytes, type Bytes } from './bytes.ts';
@@ -15,94 +16,54 @@ import {
 /** The minimum `maxSilenceMs` of a watch. */
 export const MIN_SILENCE_MS = 100;
 
-function expecting(what: string, holds: (value: unknown) => boolean): Check {
-  return (value, path) => {
-    if (!holds(value)) throw invalidArgument(`expected ${path.at(-1)} to be ${what}`);
-  };
-}
-
 function isBytes(value: unknown): boolean {
   return typeof value === 'string' || value instanceof Uint8Array;
 }
 
-function oneOf(...choices: readonly unknown[]): Check {
-  return expecting(`one of ${choices.join(', ')}`, (value) => choices.includes(value));
+function isWhole(value: unknown): boolean {
+  return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-const bytes = expecting('a string or a Uint8Array', isBytes);
-const flag = oneOf(true, false);
-const list = expecting('a list', Array.isArray);
-const whole = expecting(
-  'a whole number from 0',
-  (value) => Number.isSafeInteger(value) && (value as number) >= 0,
-);
-const keys: Check = (value) => {
-  if (!isBytes(value)) checkRange(value);
+export const BYTES: Rule = { expected: 'a string or a Uint8Array', holds: isBytes };
+export const WHOLE: Rule = { expected: 'a whole number from 0', holds: isWhole };
+export const SILENCE: Rule = {
+  expected: `from ${MIN_SILENCE_MS} to ${MAX_TIMER_MS} milliseconds`,
+  holds: (value) => typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS,
 };
-/** A call option, which is validated when the call starts. */
-const option: Check = () => undefined;
+export const LEASE_TTL: Rule = {
+  expected: 'a whole number from 1',
+  holds: (value) => isWhole(value) && value !== 0,
+};
 
-const BOUNDS = { prefix: bytes, from: bytes, to: bytes };
-const RANGE = shape(BOUNDS);
-const LIST_FIELDS = {
-  ...BOUNDS,
-  limit: (value: unknown, path: Path) => whole(value === Infinity ? 0 : value, path),
-  reverse: flag,
-  keysOnly: flag,
-};
-const DRAFT_LIST = shape(LIST_FIELDS);
-const LIST = shape({
-  ...LIST_FIELDS,
-  revision: whole,
-  raw: flag,
-  consistency: option,
-  endpoint: option,
-  timeoutMs: option,
-  signal: option,
-});
-const WATCH = shape({
-  ...BOUNDS,
-  key: bytes,
-  since: whole,
-  maxSilenceMs: expecting(
-    `from ${MIN_SILENCE_MS} to ${MAX_TIMER_MS} milliseconds, or Infinity`,
-    (value) =>
-      value === Infinity || (typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS),
-  ),
-  initial: flag,
-  previous: flag,
-  only: oneOf('puts', 'deletes'),
-  timeoutMs: option,
-  signal: option,
-});
-const MIRROR = shape({
-  ...BOUNDS,
-  maxLagMs: expecting(
-    `from ${MIN_SILENCE_MS} to ${MAX_TIMER_MS} milliseconds`,
-    (value) => typeof value === 'number' && value >= MIN_SILENCE_MS && value <= MAX_TIMER_MS,
-  ),
-  timeoutMs: option,
-  signal: option,
-});
-const LEASE_FIELDS = {
-  ttlMs: expecting('a whole number from 1', (value) => Number.isSafeInteger(value) && (value as number) > 0),
-  timeoutMs: (value: unknown) => void checkTimeout(value as number),
-  signal: option,
-};
-const LEASE = shape(LEASE_FIELDS);
-const LOCK = shape({ ...LEASE_FIELDS, value: bytes });
+export function orInfinity({ expected, holds }: Rule): Rule {
+  return { expected: `${expected}, or Infinity`, holds: (value) => value === Infinity || holds(value) };
+}
+
+export const RANGE_RULES = { prefix: BYTES, from: BYTES, to: BYTES };
+export const SCAN_RULES = { ...RANGE_RULES, limit: orInfinity(WHOLE), reverse: FLAG, keysOnly: FLAG };
+
+/** Applies a rule to a field of a transaction. */
+function expecting({ expected, holds }: Rule): Check {
+  return (value, path) => {
+    if (!holds(value)) throw invalidArgument(`expected ${path.at(-1)} to be ${expected}`);
+  };
+}
+
+const bytes = expecting(BYTES);
+const whole = expecting(WHOLE);
+const RANGE = shape({ prefix: bytes, from: bytes, to: bytes });
 const validator = new TransactionValidator({
   key: bytes,
   value: bytes,
-  keys,
+  keys: (value) => void (isBytes(value) || checkRange(value)),
   deletion: (value) => (isBytes(value) ? undefined : checkDeletion(value)),
-  flag,
+  flag: expecting(FLAG),
   whole,
   // The server rejects a 0 where it makes no sense, with its own error code.
   positive: whole,
-  integer: expecting('a whole number', Number.isSafeInteger),
-  list,
-  oneOf,
+  integer: expecting({ expected: 'a whole number', holds: Number.isSafeInteger }),
+  list: expecting({ expected: 'a list', holds: Array.isArray }),
+  oneOf: (...choices) => expecting(oneOf(...choices)),
   errorFor,
   isStrict: false,
 });
@@ -129,37 +90,22 @@ function errorFor(violation: Violation, path: Path): SeaworthyError {
 }
 
 /** Returns whether the range names any key or bound. */
-function checkRange(value: unknown, what = 'a range', fields = RANGE): boolean {
-  const { key, prefix, from, to } = checkFields(value, what, fields, [], errorFor);
+function checkRange(value: unknown): boolean {
+  return checkBounds('a range', checkFields(value, 'a range', RANGE, [], errorFor));
+}
+
+export function checkBounds(
+  what: string,
+  { key, prefix, from, to }: Partial<Record<'key' | 'prefix' | 'from' | 'to', Bytes | undefined>>,
+): boolean {
   const ways = [key, prefix, from ?? to].filter((each) => each !== undefined).length;
   if (ways > 1) throw invalidArgument(`${what} takes either a key, or a prefix, or from and to`);
   if (from !== undefined && to !== undefined) {
-    const [first, end] = [valueBytes(from as Bytes), valueBytes(to as Bytes)];
+    const [first, end] = [valueBytes(from), valueBytes(to)];
     if (end.length > 0 && compareBytes(first, end) > 0)
       throw invalidArgument('from comes after to; use reverse to get the last key first');
   }
   return ways > 0;
-}
-
-export function checkList(options: unknown): void {
-  checkRange(options, 'a range', LIST);
-}
-
-export function checkDraftList(options: unknown): void {
-  checkRange(options, 'a range', DRAFT_LIST);
-}
-
-export function checkWatch(options: unknown): void {
-  checkRange(options, 'a watch', WATCH);
-  const { initial, since } = options as { readonly initial?: boolean; readonly since?: number };
-  if (initial === true && since !== undefined)
-    throw invalidArgument(
-      'a watch takes either initial, to begin with the current keys, or since, to begin at a revision',
-    );
-}
-
-export function checkMirror(options: unknown): void {
-  checkRange(options, 'a mirror', MIRROR);
 }
 
 /** Returns the lease, 0 for none, and the TTL in whole milliseconds, Infinity for none. */
@@ -181,16 +127,6 @@ export function checkExpiry(options: { readonly lease?: unknown; readonly ttlMs?
 export function checkRevision(revision: number | undefined): number {
   whole(revision ?? 0, ['revision']);
   return revision ?? 0;
-}
-
-export function checkLease(options: unknown): void {
-  checkFields(options, 'a lease', LEASE, [], errorFor);
-}
-
-export function checkLock(name: unknown, options: unknown = {}): void {
-  if (typeof name !== 'string' || name === '')
-    throw invalidArgument('expected the name of a lock to be a string that is not empty');
-  checkFields(options, 'a lock', LOCK, [], errorFor);
 }
 
 export function checkDeletion(range: unknown): void {

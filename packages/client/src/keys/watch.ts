@@ -1,8 +1,8 @@
-import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { invalidArgument, forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import type { Interception } from './interception.ts';
-import type { CallOptions } from '../options.ts';
+import { CALL_RULES, checkCallOptions, type CallOptions } from '../options.ts';
+import { FLAG, oneOf, optionsCheck } from '../system/check-options.ts';
 import { sleepUnlessAborted } from '../system/timeouts.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import { interruptible } from '../util/interruptible.ts';
 import {
@@ -23,7 +23,7 @@ import { keysIn, type RangeOptions } from './list.ts';
 import { PageQueue, type Page } from './page-queue.ts';
 import { asItem } from './plain-item.ts';
 import { readRange, readRevision } from './read-range.ts';
-import { checkWatch } from './validate.ts';
+import { BYTES, checkBounds, orInfinity, RANGE_RULES, SILENCE, WHOLE } from './validate.ts';
 import { waitWithin } from './wait-within.ts';
 
 export interface WatchOptions extends RangeOptions {
@@ -53,6 +53,26 @@ export interface WatchOptions extends RangeOptions {
   readonly timeoutMs?: number | undefined;
   /** Ends the watch. */
   readonly signal?: AbortSignal | undefined;
+}
+
+const checkWatchOptions = optionsCheck<WatchOptions>({
+  ...RANGE_RULES,
+  ...CALL_RULES,
+  key: BYTES,
+  since: WHOLE,
+  maxSilenceMs: orInfinity(SILENCE),
+  initial: FLAG,
+  previous: FLAG,
+  only: oneOf('puts', 'deletes'),
+});
+
+function checkWatch(options: WatchOptions): void {
+  checkWatchOptions('watch', options);
+  checkBounds('a watch', options);
+  if (options.initial === true && options.since !== undefined)
+    throw invalidArgument(
+      'a watch takes either initial, to begin with the current keys, or since, to begin at a revision',
+    );
 }
 
 /** A key's state after a change. For a deletion, the value is empty and the version 0. */
@@ -190,7 +210,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     options: CallOptions,
     tooLate: (timeoutMs: number) => SeaworthyError,
   ): Promise<unknown> {
-    warnOfUnknownOptions(this.#backend, `watch.${method}`, options, CALL_OPTIONS);
+    checkCallOptions(`watch.${method}`, options);
     // If `maxSilenceMs` is set, no default timeout is needed, because starting the watch fails after that time anyway.
     const { maxSilenceMs, timeoutMs: own = maxSilenceMs === undefined ? undefined : Infinity } =
       this.#options;

@@ -1,20 +1,20 @@
 import { formatMs, SeaworthyError } from '../errors.ts';
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import type { LeaseOptions } from '../keys/lease.ts';
+import { checkLease, type LeaseOptions } from '../keys/lease.ts';
 import { holderOf } from '../keys/lock-holder.ts';
 import { untilChanged, type LockQueue } from '../keys/lock-queue.ts';
 import { Lock } from '../keys/lock.ts';
 import { asItem } from '../keys/plain-item.ts';
 import { readRevision } from '../keys/read-range.ts';
-import { checkLease } from '../keys/validate.ts';
-import type { CallOptions } from '../options.ts';
+import { LEASE_TTL } from '../keys/validate.ts';
+import { checkCallOptions, type CallOptions } from '../options.ts';
 import { abortAfter } from '../system/timeouts.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { ANY, optionsCheck } from '../system/check-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import { interruptible } from '../util/interruptible.ts';
 import { Leadership } from './leadership.ts';
-import { checkName, leaseOptionsOf } from './options.ts';
+import { checkName } from './check-name.ts';
 import { backOff, isTransient } from '../keys/retry.ts';
 
 /** The key of an election's leader, with the value that it has published. */
@@ -33,8 +33,8 @@ export interface ObserveOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-const OPTIONS = ['ttlMs'];
-const OBSERVE_OPTIONS = ['signal'];
+const checkElectionOptions = optionsCheck<ElectionOptions>({ ttlMs: LEASE_TTL });
+const checkObserveOptions = optionsCheck<ObserveOptions>({ signal: ANY });
 
 /**
  * A leader election. The leader is the holder of the lock with the same name, which may also be a client of etcd's API.
@@ -47,8 +47,7 @@ export class Election {
   /** @internal */
   constructor(queue: LockQueue, options: ElectionOptions) {
     checkName(queue.name, 'an election');
-    warnOfUnknownOptions(queue.backend, 'election', options, OPTIONS);
-    checkLease({ ttlMs: options.ttlMs });
+    checkElectionOptions('election', options);
     this.#ttlMs = options.ttlMs;
     this.name = queue.name;
     this.#queue = queue;
@@ -60,18 +59,15 @@ export class Election {
    */
   async campaign(value: Bytes = '', options: LeaseOptions = {}): Promise<Leadership> {
     const { backend } = this.#queue;
-    const {
-      ttlMs = this.#ttlMs,
-      timeoutMs = Infinity,
-      signal: given,
-    } = leaseOptionsOf(backend, 'campaign', options);
+    checkLease('campaign', options);
+    const { ttlMs = this.#ttlMs, timeoutMs = Infinity, signal: given } = options;
     const bytes = valueBytes(value);
     const late = abortAfter(backend.clock, timeoutMs);
     const { signal, unlink } = linkSignals(late.signal, given);
     try {
       for (let retry = 0; ; retry++) {
         try {
-          return new Leadership(backend, await Lock.acquire(this.#queue, { value: bytes, ttlMs, signal }));
+          return new Leadership(await Lock.acquire(this.#queue, { value: bytes, ttlMs, signal }));
         } catch (error) {
           if (late.signal.aborted)
             throw new SeaworthyError(
@@ -93,7 +89,7 @@ export class Election {
 
   /** The current leader; null if there is none. */
   async leader(options: CallOptions = {}): Promise<Leader | null> {
-    warnOfUnknownOptions(this.#queue.backend, 'leader', options, CALL_OPTIONS);
+    checkCallOptions('leader', options);
     const holder = await holderOf(this.#queue, options);
     return holder && asItem({ ...holder, token: holder.createRevision });
   }
@@ -112,7 +108,7 @@ export class Election {
     left: AbortSignal,
   ): AsyncGenerator<Leader | null, void, undefined> {
     const { backend, encoding, name } = this.#queue;
-    warnOfUnknownOptions(backend, 'observe', options, OBSERVE_OPTIONS);
+    checkObserveOptions('observe', options);
     const isOver = (): boolean => backend.end.aborted || left.aborted || options.signal?.aborted === true;
     let last: Leader | null | undefined;
     for (let retry = 0; !isOver();) {

@@ -1,9 +1,7 @@
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
-import type { Backend } from '../keys/backend.ts';
 import type { ReleaseOptions } from '../keys/lease.ts';
 import { Lock } from '../keys/lock.ts';
-import type { CallOptions } from '../options.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { checkCallOptions, type CallOptions } from '../options.ts';
 
 /** The result of winning an election. Like a lock, it lasts until the leader resigns or loses its key. */
 export class Leadership implements AsyncDisposable {
@@ -13,12 +11,10 @@ export class Leadership implements AsyncDisposable {
   readonly token: number;
   /** Aborted when the leadership was lost, or may have been, without `resign`. */
   readonly signal: AbortSignal;
-  readonly #backend: Backend;
   readonly #lock: Lock;
 
   /** @internal */
-  constructor(backend: Backend, lock: Lock) {
-    this.#backend = backend;
+  constructor(lock: Lock) {
     this.#lock = lock;
     this.key = lock.key;
     this.token = lock.token;
@@ -35,7 +31,7 @@ export class Leadership implements AsyncDisposable {
    * the leader.
    */
   async proclaim(value: Bytes, options: CallOptions = {}): Promise<void> {
-    warnOfUnknownOptions(this.#backend, 'proclaim', options, CALL_OPTIONS);
+    checkCallOptions('proclaim', options);
     await Lock.confirm(this.#lock, options, valueBytes(value));
   }
 

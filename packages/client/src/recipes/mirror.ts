@@ -11,13 +11,13 @@ import type { Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { keysIn, type RangeOptions } from '../keys/list.ts';
 import { readRange, readRevision, type RangeSnapshot } from '../keys/read-range.ts';
-import { checkMirror } from '../keys/validate.ts';
+import { checkBounds, RANGE_RULES, SILENCE } from '../keys/validate.ts';
 import { waitWithin } from '../keys/wait-within.ts';
 import { Watch, type KeyEvent } from '../keys/watch.ts';
-import type { CallOptions } from '../options.ts';
+import { CALL_RULES, checkCallOptions, type CallOptions } from '../options.ts';
 import { backoffDelay } from '../system/backoff.ts';
 import { sleepUnlessAborted } from '../system/timeouts.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { optionsCheck } from '../system/check-options.ts';
 import { warn } from '../system/warn.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import { toRange, type Encoding } from '../wire/index.ts';
@@ -32,6 +32,8 @@ export interface MirrorOptions extends RangeOptions {
   /** Closes the mirror. */
   readonly signal?: AbortSignal | undefined;
 }
+
+const checkMirrorOptions = optionsCheck<MirrorOptions>({ ...RANGE_RULES, ...CALL_RULES, maxLagMs: SILENCE });
 
 /** A step of a mirror from one state of the store to a later one. */
 export interface MirrorChange<Event = KeyEvent> {
@@ -107,7 +109,8 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     options: MirrorOptions,
     prepare?: Prepare,
   ): Promise<Mirror> {
-    checkMirror(options);
+    checkMirrorOptions('mirror', options);
+    checkBounds('a mirror', options);
     return new Mirror(backend, encoding, options, await load(backend, encoding, options, prepare), prepare);
   }
 
@@ -190,7 +193,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
    * cluster is replaced meanwhile, because the write may then be lost.
    */
   async waitFor(revision: number, options: CallOptions = {}): Promise<void> {
-    warnOfUnknownOptions(this.#backend, 'mirror.waitFor', options, CALL_OPTIONS);
+    checkCallOptions('mirror.waitFor', options);
     if (!Number.isSafeInteger(revision) || revision < 0)
       throw invalidArgument('expected revision to be a whole number from 0');
     if (this.#hasReached(revision)) return;

@@ -10,17 +10,21 @@ import { bodyOf, type Backend } from '../keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from '../keys/bytes.ts';
 import { withGrace } from '../keys/grace.ts';
 import type { KeyValue } from '../keys/key-value.ts';
-import { Lease, type LeaseOptions, type ReleaseOptions } from '../keys/lease.ts';
+import {
+  checkLease,
+  checkReleaseOptions,
+  Lease,
+  type LeaseOptions,
+  type ReleaseOptions,
+} from '../keys/lease.ts';
 import { untilChanged } from '../keys/lock-queue.ts';
 import { textOf } from '../keys/plain-item.ts';
 import { onlyOutcome } from '../keys/transaction-results.ts';
 import { startTimeout, waitWithin } from '../keys/wait-within.ts';
-import { checkTimeout, type CallOptions } from '../options.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../system/unknown-options.ts';
+import { checkCallOptions, checkTimeout, type CallOptions } from '../options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import { Emitter } from '../util/emitter.ts';
 import type { Encoding } from '../wire/index.ts';
-import { leaseOptionsOf } from './options.ts';
 import { backOff, isTransient } from '../keys/retry.ts';
 
 export interface RegistrationEvents {
@@ -88,7 +92,8 @@ export class Registration implements AsyncDisposable {
     entry: { readonly key: Bytes; readonly value: Bytes },
     options: LeaseOptions,
   ): Promise<Registration> {
-    const { ttlMs, timeoutMs, signal } = leaseOptionsOf(backend, 'register', options);
+    checkLease('register', options);
+    const { ttlMs, timeoutMs, signal } = options;
     const aborted = (): SeaworthyError =>
       new SeaworthyError('aborted', 'the registration was aborted', { cause: signal?.reason });
     if (backend.end.aborted) throw forCaller(backend.end.reason, entry.key);
@@ -139,7 +144,7 @@ export class Registration implements AsyncDisposable {
    * update.
    */
   async update(value: Bytes, options: CallOptions = {}): Promise<boolean> {
-    warnOfUnknownOptions(this.#backend, 'update', options, CALL_OPTIONS);
+    checkCallOptions('update', options);
     const { timeoutMs = Infinity, signal } = options;
     checkTimeout(timeoutMs);
     if (signal?.aborted === true)
@@ -169,6 +174,7 @@ export class Registration implements AsyncDisposable {
    * over. Safe to call twice, and does not reject if the cluster is unreachable.
    */
   async close(options: ReleaseOptions = {}): Promise<void> {
+    checkReleaseOptions('close', options);
     this.#end(new SeaworthyError('closed', `the registration of ${this.key} is closed`));
     await this.#loop;
     await this.#lease?.release(options);

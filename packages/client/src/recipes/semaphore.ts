@@ -1,10 +1,10 @@
 import { invalidArgument, type SeaworthyError } from '../errors.ts';
-import type { LeaseOptions } from '../keys/lease.ts';
+import { checkLease, type LeaseOptions } from '../keys/lease.ts';
 import type { LockQueue } from '../keys/lock-queue.ts';
 import { Lock, type LockOptions } from '../keys/lock.ts';
-import { checkLease } from '../keys/validate.ts';
-import { warnOfUnknownOptions } from '../system/unknown-options.ts';
-import { checkName, leaseOptionsOf } from './options.ts';
+import { LEASE_TTL } from '../keys/validate.ts';
+import { ANY, optionsCheck } from '../system/check-options.ts';
+import { checkName } from './check-name.ts';
 import { withLock, type HeldLock } from './with-lock.ts';
 
 export interface SemaphoreOptions {
@@ -17,7 +17,7 @@ export interface SemaphoreOptions {
 /** One of a semaphore's permits. It is held, lost and released as a lock is. */
 export type Permit = Lock;
 
-const OPTIONS = ['permits', 'ttlMs'];
+const checkSemaphoreOptions = optionsCheck<SemaphoreOptions>({ permits: ANY, ttlMs: LEASE_TTL });
 
 /** A lock for up to `permits` holders, granted in order of arrival. */
 export class Semaphore {
@@ -32,10 +32,9 @@ export class Semaphore {
   constructor(queue: LockQueue, options: SemaphoreOptions) {
     checkName(queue.name, 'a semaphore');
     const { permits = 0, ttlMs } = (options as Partial<SemaphoreOptions> | null | undefined) ?? {};
-    warnOfUnknownOptions(queue.backend, 'semaphore', options, OPTIONS);
+    checkSemaphoreOptions('semaphore', options);
     if (!Number.isSafeInteger(permits) || permits < 1)
       throw invalidArgument('expected the options of a semaphore to have permits, a whole number from 1');
-    checkLease({ ttlMs });
     this.name = queue.name;
     this.permits = permits;
     this.#ttlMs = ttlMs;
@@ -65,8 +64,9 @@ export class Semaphore {
   }
 
   #lockOptions(method: string, options: LeaseOptions): LockOptions {
-    const { ttlMs = this.#ttlMs, ...call } = leaseOptionsOf(this.#queue.backend, method, options);
-    return { ...call, ttlMs, value: this.#value };
+    checkLease(method, options);
+    const { ttlMs = this.#ttlMs, timeoutMs, signal } = options;
+    return { timeoutMs, signal, ttlMs, value: this.#value };
   }
 
   #mismatch(value: string): SeaworthyError {

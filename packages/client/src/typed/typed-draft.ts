@@ -1,6 +1,6 @@
 import { invalidArgument } from '../errors.ts';
 import type { Bytes } from '../keys/bytes.ts';
-import type { Draft, DraftItem, DraftListOptions } from '../keys/draft.ts';
+import { checkNoOptions, type Draft, type DraftItem, type DraftListOptions } from '../keys/draft.ts';
 import type { Condition } from '../wire/index.ts';
 import type { JsonCodec, TypedItem } from './json-codec.ts';
 import { andThen, type MaybePromise } from './maybe-promise.ts';
@@ -38,7 +38,7 @@ export class TypedDraft<Input, Output = Input> {
 
   /** Returns null if the key does not exist. Rejects with `invalid_value` if its value does not fit the schema. */
   async get(key: Bytes, options?: never): Promise<TypedItem<Output, DraftItem> | null> {
-    this.#draft.warnOfOptions('get', options);
+    checkNoOptions('tx.get', options);
     const own = snapshotOf(key);
     return await this.#codec.decodeOrNull(await andThen(this.#writing, () => this.#draft.get(own)));
   }
@@ -66,7 +66,7 @@ export class TypedDraft<Input, Output = Input> {
 
   delete(key: Bytes, options?: never): void {
     this.#checkIsOpen('delete');
-    this.#draft.warnOfOptions('delete', options);
+    checkNoOptions('tx.delete', options);
     const own = snapshotOf(key);
     this.#write(() => this.#draft.delete(own));
   }

@@ -1,8 +1,14 @@
 import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../../errors.ts';
-import { checkTimeout, type CallOptions, type Settings } from '../../options.ts';
+import {
+  CALL_RULES,
+  checkCallOptions,
+  checkTimeout,
+  type CallOptions,
+  type Settings,
+} from '../../options.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
 import { abortedBy, pause } from '../../system/timeouts.ts';
-import { CALL_OPTIONS, warnOfUnknownOptions } from '../../system/unknown-options.ts';
+import { ANY, FLAG, optionsCheck } from '../../system/check-options.ts';
 import { linkSignals } from '../../util/abort.ts';
 import { withConnection, type StickyConnection } from '../http/sticky-connection.ts';
 import { readStatus, type ServerStatus } from '../status.ts';
@@ -58,6 +64,14 @@ const PROGRESS_MS = 500;
  */
 const CHANGE_MS = 30_000;
 
+const checkAddOptions = optionsCheck<AddOptions>({
+  ...CALL_RULES,
+  role: ANY,
+  replaces: ANY,
+  unstarted: FLAG,
+});
+const checkWaitOptions = optionsCheck<WaitOptions>({ ...CALL_RULES, onProgress: ANY });
+
 /**
  * The members of a cluster. Any server can answer; an unreachable one is skipped. A refused change
  * fails with the server's {@link SeaworthyError}, whose message says what to do. A change whose
@@ -79,7 +93,7 @@ export class Membership {
 
   /** All members, as their leader knows them. */
   async list(options: CallOptions = {}): Promise<Members> {
-    this.#warn('list', options);
+    checkCallOptions('members.list', options);
     return await withConnection((connection) =>
       this.#call(options, connection, async (call) => (await call.find()).members),
     );
@@ -90,7 +104,7 @@ export class Membership {
    * reach the member's own address. Rejects with `unavailable` if no server can get the status.
    */
   async status(member: Member, options: CallOptions = {}): Promise<ServerStatus> {
-    this.#warn('status', options);
+    checkCallOptions('members.status', options);
     const { signal, timeoutMs = this.#settings.timeoutMs } = options;
     const signals = [this.#end, signal];
     const relayed = await fetchRelayedStatus(this.#settings, member, checkTimeout(timeoutMs), signals);
@@ -104,26 +118,26 @@ export class Membership {
    * {@link untilVoter}.
    */
   async add(address: string, options: AddOptions = {}): Promise<Member> {
-    this.#warn('add', options, 'role', 'replaces', 'unstarted');
+    checkAddOptions('members.add', options);
     const { role = 'voter', replaces, unstarted } = options;
     return await this.#change(addition(address, { role, replaces, unstarted }), options);
   }
 
   /** Removes a member, running or not. Resolves to the remaining members. */
   async remove(id: string, options: CallOptions = {}): Promise<Members> {
-    this.#warn('remove', options);
+    checkCallOptions('members.remove', options);
     return await this.#change(removal(id), options);
   }
 
   /** Like {@link add}, but the member `old` is removed once the new member becomes a voter. */
   async replace(old: string, address: string, options: CallOptions = {}): Promise<Member> {
-    this.#warn('replace', options);
+    checkCallOptions('members.replace', options);
     return await this.#change(addition(address, { role: 'voter', replaces: checkId(old) }), options);
   }
 
   /** Makes a learner a voter. Resolves to all members. */
   async promote(id: string, options: CallOptions = {}): Promise<Members> {
-    this.#warn('promote', options);
+    checkCallOptions('members.promote', options);
     return await this.#change(promotion(id), options);
   }
 
@@ -133,7 +147,7 @@ export class Membership {
    * the same name.
    */
   async untilVoter(id: string, options: WaitOptions = {}): Promise<Member> {
-    this.#warn('untilVoter', options, 'onProgress');
+    checkWaitOptions('members.untilVoter', options);
     checkId(id);
     const { onProgress, signal, timeoutMs = Infinity } = options;
     return await this.#withDeadline({ signal, timeoutMs }, `${id} did not become a voter`, async (end) => {
@@ -154,10 +168,6 @@ export class Membership {
   /** @internal Use the client's method of this name. */
   async moveLeader(to: string | undefined, options: CallOptions): Promise<LeaderResult> {
     return await this.#change(leaderMove(to), options);
-  }
-
-  #warn(method: string, options: object, ...known: readonly string[]): void {
-    warnOfUnknownOptions(this, `members.${method}`, options, [...CALL_OPTIONS, ...known]);
   }
 
   /** The members, or the retryable error that prevented listing them. */

@@ -1,5 +1,5 @@
 import type { Client, SeaworthyError } from '@seaworthy/client';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { startTestCluster, type TestCluster } from '../../test-cluster/index.ts';
 
@@ -11,7 +11,6 @@ beforeAll(async () => {
   cluster = await startTestCluster({ client: { timeoutMs: 60_000 } });
   kv = cluster.client;
 });
-afterEach(() => vi.restoreAllMocks());
 afterAll(() => cluster.close());
 
 it("an election's ttlMs sets the TTL of its candidates' leases", async () => {
@@ -20,19 +19,14 @@ it("an election's ttlMs sets the TTL of its candidates' leases", async () => {
   expect((await kv.transaction({ then: [{ lease }] })).results).toMatchObject([HOUR]);
 });
 
-it('tx.get and tx.delete warn when they are given options, also in a typed scope', async () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+it('tx.get and tx.delete refuse options, also in a typed scope', async () => {
   const schema = {
     '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value }) },
   } as const;
   await kv.scope('typed/', { schema }).transaction(async (tx) => {
-    await tx.get('key', { revision: 1 } as never);
-    tx.delete('key', { previous: true } as never);
+    await expect(tx.get('key', { revision: 1 } as never)).rejects.toThrow('tx.get has no option "revision"');
+    expect(() => tx.delete('key', { previous: true } as never)).toThrow('tx.delete has no option "previous"');
   });
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([
-    expect.stringContaining('tx.get takes no options'),
-    expect.stringContaining('tx.delete takes no options'),
-  ]);
 });
 
 it("an error from the first read of a transaction has the key and the caller's stack", async () => {

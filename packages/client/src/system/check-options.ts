@@ -1,0 +1,84 @@
+/*
+ * Refuses options that a call does not know. Types do not protect plain JavaScript, and a call that ignored `ttl` or
+ * `ifNotExists` would keep a key for ever, or overwrite one.
+ */
+import { invalidArgument } from '../errors.ts';
+import { nearest } from '../util/nearest.ts';
+import { custom, optional, strictObject, type ZodMiniType } from '../util/zod.ts';
+
+/** What an option's value must be. `expected` completes the sentence "expected the option to be …". */
+export interface Rule {
+  readonly expected: string;
+  readonly holds: (value: unknown) => boolean;
+}
+
+/** A rule for each option of a type. The compiler refuses a missing or surplus one, so the two cannot drift apart. */
+export type Rules<Options> = Readonly<Record<keyof Options, Rule>>;
+
+/** Throws `invalid_argument` unless `options` are valid for `method`. An option that is undefined counts as absent. */
+export type OptionsCheck = (method: string, options: unknown) => void;
+
+/** For a value that is validated where it is used. */
+export const ANY: Rule = { expected: 'anything', holds: () => true };
+export const FLAG: Rule = oneOf(true, false);
+
+export function oneOf(...choices: readonly unknown[]): Rule {
+  return { expected: `one of ${choices.join(', ')}`, holds: (value) => choices.includes(value) };
+}
+
+/** Maps the option names of other libraries, in lower case, to our names where the spelling is completely different. */
+const MEANT: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    ttlMs: ['ex', 'px', 'expire', 'expirein', 'expires', 'expiresin', 'expiry', 'expirationttl'],
+    ifAbsent: ['nx', 'ifnotexists', 'onlyifnew'],
+    timeoutMs: ['commandtimeout', 'connecttimeout', 'dialtimeout', 'requesttimeout', 'deadline'],
+    endpoints: ['host', 'hosts', 'port', 'servers', 'url', 'urls', 'nodes', 'address'],
+    password: ['auth'],
+    tls: ['credentials', 'ssl'],
+    backoff: ['retrystrategy', 'reconnecttimewait'],
+    signal: ['abortsignal'],
+    ca: ['rootcertificate', 'rejectunauthorized'],
+    key: ['privatekey'],
+  }).flatMap(([ours, theirs]) => theirs.map((name) => [name, ours] as const)),
+);
+
+export function optionsCheck<Options>(rules: Rules<Options>): OptionsCheck {
+  // The schema is built when it is first needed, so a program pays only for the options that it uses.
+  let schema: ZodMiniType | undefined;
+  return (method, options) => {
+    if (options === undefined) return;
+    const known = (): readonly string[] => Object.keys(rules);
+    if (typeof options !== 'object' || options === null || Array.isArray(options))
+      throw invalidArgument(`expected the options of ${method} to be an object: { ${known().join(', ')} }`);
+    if (isEmpty(options)) return;
+    schema ??= schemaOf(rules);
+    for (const issue of schema.safeParse(options).error?.issues ?? []) {
+      if (issue.code !== 'unrecognized_keys')
+        throw invalidArgument(`expected ${String(issue.path[0])} to be ${issue.message}`);
+      const unknown = issue.keys.find((name) => Reflect.get(options, name) !== undefined);
+      if (unknown !== undefined)
+        throw invalidArgument(
+          `${method} has no option ${JSON.stringify(unknown)}; ${adviceOn(unknown, known())}`,
+        );
+    }
+  };
+}
+
+function isEmpty(options: object): boolean {
+  for (const _ in options) return false;
+  return true;
+}
+
+function schemaOf(rules: Readonly<Record<string, Rule>>): ZodMiniType {
+  const fields = Object.entries(rules).map(
+    ([name, { holds, expected }]) => [name, optional(custom(holds, expected))] as const,
+  );
+  return strictObject(Object.fromEntries(fields));
+}
+
+function adviceOn(unknown: string, known: readonly string[]): string {
+  if (known.length === 0) return 'it takes none';
+  const meant = MEANT.get(unknown.toLowerCase());
+  const best = meant !== undefined && known.includes(meant) ? meant : nearest(unknown, known);
+  return `the nearest is ${JSON.stringify(best)}, out of ${known.join(', ')}`;
+}
