@@ -86,7 +86,6 @@ export const LAYERS = {
   ],
   chaos: [
     ['cli.ts', 'index.ts'],
-    'deprecated.ts',
     'cli',
     ['seaworthy/features', 'seaworthy/hostile', 'seaworthy/live'],
     'seaworthy/operators',
@@ -130,10 +129,7 @@ export const LAYERS = {
 export const IMPORTERS = {
   chaos: {
     'runner/compat': [
-      'index.ts',
       'runner/report/render-report.ts',
-      'runner/run/run-experiment.ts',
-      'runner/run/setup/check-experiment.ts',
       'runner/verdict/history-check.ts',
       'seaworthy/ordered-keys/checker/operations.ts',
     ],

@@ -73,15 +73,16 @@ export type {
   SystemUnderTest,
 } from './runner/environment/system.ts';
 
-export { plannedNemesis, type PlannedNemesisOptions } from './runner/compat/planned-nemesis.ts';
 export { FAULT_KINDS, type FaultKind } from './runner/nemesis/faults/kinds.ts';
 export {
   planFaults,
+  plannedNemesis,
   type FaultAction,
   type PlannedFault,
+  type PlannedNemesisOptions,
   type PlanOptions,
-  type Target,
-} from './runner/compat/schedule.ts';
+} from './runner/nemesis/planned-faults.ts';
+export type { Target } from './runner/nemesis/interface/fault.ts';
 export type { OneWay } from './runner/nemesis/faults/network/grudge.ts';
 
 export type {
@@ -171,7 +172,6 @@ export type { Exercised, Plan, RunResult } from './seaworthy/simulation/plan.ts'
 
 export { HistoryFormatError } from './errors.ts';
 
-export * from './deprecated.ts';
 export { createComposeEnvironment } from './runner/environment/containers/compose/compose-environment.ts';
 export type { ComposeOptions } from './runner/environment/containers/compose/compose-options.ts';
 export {

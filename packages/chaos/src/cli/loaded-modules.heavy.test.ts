@@ -10,6 +10,8 @@ const PACKAGE = fileURLToPath(new URL('../..', import.meta.url));
 const LIST_MODULES = new URL('./list-modules.test.support.mjs', import.meta.url).href;
 const STORE_OR_SIMULATOR =
   /\/packages\/(?:kv-server|client|replica|storage-fs|transport-ws|core\/\w+\/testing|chaos\/\w+\/(?:seaworthy|simulator))\//;
+/** The small helpers that the runner shares with the client. */
+const SHARED = /\/client\/\w+\/(?:internal|util\/nearest|bench\/histogram)\./;
 
 let folder: string;
 
@@ -31,7 +33,10 @@ async function run(file: string, ...args: string[]): Promise<{ output: string; f
   await program.exited();
   const modules = (await readFile(list, 'utf8')).split('\n');
   expect(modules).toContainEqual(expect.stringContaining('/runner/run/'));
-  return { output: program.output, foreign: modules.filter((url) => STORE_OR_SIMULATOR.test(url)) };
+  return {
+    output: program.output,
+    foreign: modules.filter((url) => STORE_OR_SIMULATOR.test(url) && !SHARED.test(url)),
+  };
 }
 
 describe('no module of the store or the simulator is loaded', () => {

@@ -11,9 +11,8 @@ describe('settings', () => {
     );
   });
 
-  it('accept door as the deprecated name of api', () => {
-    expect(readSettings({ door: 'etcd' }, 'a file')).toEqual({ api: 'etcd' });
-    expect(readSettings({ door: 'etcd', api: 'own' }, 'a file')).toEqual({ api: 'own' });
+  it('are refused if they were renamed, and the error gives the new name', () => {
+    expect(() => readSettings({ door: 'etcd' }, 'a file')).toThrow('"door" (it was renamed to "api")');
   });
 
   it('are refused if they are unknown, and the error names the nearest known setting', () => {

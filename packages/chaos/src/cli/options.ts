@@ -1,3 +1,4 @@
+import { nearest } from '@seaworthy/client/internal';
 import { z } from 'zod';
 
 import { ChaosError } from '../errors.ts';
@@ -7,7 +8,7 @@ import { list, SETTINGS, whole } from '../runner/run/setup/settings.ts';
 import { isolationLevel } from '../runner/workloads/options.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../runner/workloads/workload-names.ts';
 import { quoteForShell } from '../util/shell-words.ts';
-import { describeUnknown, nearestName } from '../util/unknown-names.ts';
+import { describeUnknown } from '../util/unknown-names.ts';
 
 /** Each is a test file in `examples`. */
 export const EXAMPLE_SYSTEMS = ['etcd', 'redis', 'nats', 'postgres', 'mariadb'] as const;
@@ -86,22 +87,20 @@ const fields = {
   plan: file,
 };
 
-/** `door` is the deprecated name of `api`, which wins if both are given. */
-const schema = z.strictObject({ ...fields, door: fields.api }).partial();
+const schema = z.strictObject(fields).partial();
 
-export type RunSettings = Omit<z.infer<typeof schema>, 'door'>;
+export type RunSettings = z.infer<typeof schema>;
 
 /** Validates settings and reports all errors at once. `source` names their origin in the message. */
 export function readSettings(given: unknown, source: string): RunSettings {
   const parsed = schema.safeParse(given);
-  if (parsed.success) {
-    const { door, ...settings } = parsed.data;
-    return door === undefined ? settings : { api: door, ...settings };
-  }
+  if (parsed.success) return parsed.data;
   const lines = parsed.error.issues.map(({ path, message, code, ...issue }) => {
     if (code === 'unrecognized_keys' && 'keys' in issue) {
       const known = Object.keys(fields);
-      const unknown = issue.keys.map((key) => describeUnknown('setting', key, known)).join(', ');
+      const unknown = issue.keys
+        .map((key) => describeUnknown('setting', key, known, { door: 'api' }))
+        .join(', ');
       return `${unknown}; the known settings are ${known.join(', ')}`;
     }
     return path.length === 0 ? message : `${nameOf(String(path[0]), source)}: ${message}`;
@@ -131,7 +130,7 @@ export function faultsOf(
   const known = [...NEMESIS_NAMES, ...own];
   const unknown = names.filter((name) => !known.includes(name) && roleOfFault(name) === undefined);
   if (names.length > 0 && unknown.length === 0) return names;
-  const found = unknown.map((name) => `${name} (the nearest is ${nearestName(name, known)})`);
+  const found = unknown.map((name) => `${name} (the nearest is ${nearest(name, known)})`);
   throw new ChaosError(
     'bad_arguments',
     `--nemesis: expected a list of ${known.join(', ')}, or none; found ${found.join(', ') || 'nothing'}`,

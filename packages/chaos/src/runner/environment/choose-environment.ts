@@ -1,5 +1,8 @@
+import { z } from 'zod';
+
 import { ChaosError, messageOf } from '../../errors.ts';
-import { describeUnknown, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { checkOptions, expecting, OPTIONAL, type FieldsOf } from '../../util/parse-definition.ts';
+import { describeUnknown } from '../../util/unknown-names.ts';
 import { engineVersion } from './containers/docker/docker-cli.ts';
 import { createDockerEnvironment } from './containers/docker/docker-environment.ts';
 import type { Environment, EnvironmentOptions } from './environment.ts';
@@ -28,7 +31,7 @@ export async function chooseEnvironment(
   choice: EnvironmentChoice,
   options: ChooseEnvironmentOptions,
 ): Promise<Environment> {
-  checkOptions(choice, options);
+  checkArguments(choice, options);
   switch (choice) {
     case 'local':
       return await createLocalEnvironment(options, 'as asked', networkFor(options));
@@ -49,66 +52,72 @@ function networkFor({
   return prefersNamespaces ? 'best' : 'proxies';
 }
 
+const optionsSchema = z.strictObject({
+  system: expecting('a system under test', (value) => typeof value === 'object'),
+  nodes: OPTIONAL.object,
+  runId: OPTIONAL.text,
+  prefersNamespaces: OPTIONAL.flag,
+  directory: OPTIONAL.text,
+  firstPort: OPTIONAL.number,
+  keepData: OPTIONAL.flag,
+  facilities: OPTIONAL.object,
+  withheld: OPTIONAL.object,
+  awaited: OPTIONAL.object,
+  onWaiting: OPTIONAL.function,
+  signal: OPTIONAL.object,
+  startTimeoutMs: OPTIONAL.number,
+  diskMegabytes: OPTIONAL.number,
+} satisfies FieldsOf<ChooseEnvironmentOptions>);
+
+const systemSchema = z.strictObject({
+  name: OPTIONAL.text,
+  electionTimeoutMs: OPTIONAL.number,
+  runtime: OPTIONAL.text,
+  clocks: OPTIONAL.text,
+  stopSignal: OPTIONAL.text,
+  stopGraceMs: OPTIONAL.number,
+  command: OPTIONAL.function,
+  container: OPTIONAL.object,
+  status: OPTIONAL.function,
+  look: OPTIONAL.function,
+  members: OPTIONAL.object,
+  checkLogs: OPTIONAL.function,
+  hasStatus: OPTIONAL.flag,
+  leadership: OPTIONAL.text,
+  ports: OPTIONAL.object,
+  portsOf: OPTIONAL.function,
+  isPortless: OPTIONAL.function,
+  rolesWithoutStatus: OPTIONAL.object,
+  form: OPTIONAL.function,
+  forRoles: OPTIONAL.function,
+  setUp: OPTIONAL.function,
+  user: OPTIONAL.text,
+  requires: OPTIONAL.object,
+} satisfies FieldsOf<ChooseEnvironmentOptions['system']>);
+
+const containerSchema = z.strictObject({
+  image: z.unknown().optional(),
+  clientPort: OPTIONAL.number,
+  peerPort: OPTIONAL.number,
+  dataDir: OPTIONAL.text,
+  keepsClocks: OPTIONAL.flag,
+  keepsNetwork: OPTIONAL.flag,
+  folder: OPTIONAL.object,
+  command: OPTIONAL.function,
+} satisfies FieldsOf<NonNullable<ChooseEnvironmentOptions['system']['container']>>);
+
 /** The options are validated at run time, since a test may be written in plain JavaScript. */
-function checkOptions(choice: EnvironmentChoice, options: ChooseEnvironmentOptions): void {
+function checkArguments(choice: EnvironmentChoice, options: ChooseEnvironmentOptions): void {
   if (!ENVIRONMENT_CHOICES.includes(choice))
     throw new ChaosError(
       'bad_arguments',
       describeUnknown('environment', String(choice), ENVIRONMENT_CHOICES),
     );
-  warnOfUnknownOptions('chooseEnvironment', options, {
-    system: true,
-    nodes: true,
-    runId: true,
-    prefersNamespaces: true,
-    directory: true,
-    firstPort: true,
-    keepData: true,
-    facilities: true,
-    withheld: true,
-    awaited: true,
-    onWaiting: true,
-    signal: true,
-    startTimeoutMs: true,
-    diskMegabytes: true,
-  });
+  checkOptions('chooseEnvironment', optionsSchema, options);
   const { system } = options;
-  warnOfUnknownOptions('the system under test', system, {
-    name: true,
-    electionTimeoutMs: true,
-    runtime: true,
-    clocks: true,
-    stopSignal: true,
-    stopGraceMs: true,
-    command: true,
-    container: true,
-    status: true,
-    look: true,
-    members: true,
-    checkLogs: true,
-    hasStatus: true,
-    leadership: true,
-    ports: true,
-    portsOf: true,
-    isPortless: true,
-    rolesWithoutStatus: true,
-    form: true,
-    forRoles: true,
-    setUp: true,
-    user: true,
-    requires: true,
-  });
-  if (system.container === undefined) return;
-  warnOfUnknownOptions('the container of the system under test', system.container, {
-    image: true,
-    clientPort: true,
-    peerPort: true,
-    dataDir: true,
-    keepsClocks: true,
-    keepsNetwork: true,
-    folder: true,
-    command: true,
-  });
+  checkOptions('the system under test', systemSchema, system);
+  if (system.container !== undefined)
+    checkOptions('the container of the system under test', containerSchema, system.container);
 }
 
 async function bestEnvironment(options: ChooseEnvironmentOptions): Promise<Environment> {

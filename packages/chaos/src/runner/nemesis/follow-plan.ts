@@ -29,7 +29,7 @@ interface PlannedRun {
 }
 
 /** The kinds that must take effect. */
-export function requiredKinds({ faults, leftOut, named }: Plan): string[] {
+function requiredKinds({ faults, leftOut, named }: Plan): string[] {
   const required = faults.filter(({ need }) => need === 'required');
   // If all faults are optional, they are all treated as required, because a run in which no fault took effect must
   // never be valid.

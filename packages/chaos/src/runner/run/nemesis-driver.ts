@@ -16,7 +16,6 @@ import {
   type RunParameters,
 } from '../nemesis/interface/nemesis.ts';
 import { servicesOf } from '../nemesis/planning/services-of.ts';
-import { deprecatedFeedback } from '../nemesis/playing/deprecated-feedback.ts';
 import { byReason } from '../report/by-reason.ts';
 import type { MissingDataHold } from './load/missing-data-hold.ts';
 import type { Progress } from './output/progress.ts';
@@ -172,7 +171,7 @@ export class NemesisDriver {
       signal: faults.signal,
       run,
     };
-    await this.#inject({ ...context, feedback: deprecatedFeedback(context, run) });
+    await this.#inject(context);
     await this.#storeReached();
     warnOfUnprovedFaults(view.faults.installed);
     const isCutShort = this.#parts.missingData?.endsFaults === true;

@@ -1,13 +1,16 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
+import { z } from 'zod';
+
 import { settleAll } from '../environment/controls/network/settle-all.ts';
 import type { Verdict } from '../verdict/results.ts';
 import { ChaosError, messageOf } from '../../errors.ts';
 import type { FinishedRun } from '../report/finished-run.ts';
 import { renderJunit } from '../report/junit.ts';
 import { renderMarkdown } from '../report/markdown.ts';
-import { warn, warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { checkOptions, expecting, OPTIONAL, type FieldsOf } from '../../util/parse-definition.ts';
+import { warn } from '../../util/unknown-names.ts';
 
 export interface RepeatOptions {
   /** The maximum number of runs. Default 1. */
@@ -24,6 +27,20 @@ export interface RepeatOptions {
   readonly markdown?: string | undefined;
 }
 
+const countOption = expecting(
+  'a whole number above 0',
+  (value: number) => Number.isSafeInteger(value) && value >= 1,
+);
+
+const schema = z.strictObject({
+  count: countOption.optional(),
+  jobs: countOption.optional(),
+  seed: expecting('a whole number', Number.isSafeInteger),
+  signal: OPTIONAL.object,
+  junit: OPTIONAL.text,
+  markdown: OPTIONAL.text,
+} satisfies FieldsOf<RepeatOptions>);
+
 export interface RepeatOutcome {
   /** `valid` only if all requested runs took place and were valid. */
   readonly verdict: Verdict;
@@ -39,14 +56,8 @@ export async function repeatTest(
   options: RepeatOptions,
   run: (seed: number, number: number) => Promise<FinishedRun>,
 ): Promise<RepeatOutcome> {
-  const known = { count: true, jobs: true, seed: true, signal: true, junit: true, markdown: true } as const;
-  warnOfUnknownOptions('repeatTest', options, known);
+  checkOptions('repeatTest', schema, options);
   const { count = 1, jobs = 1, seed, signal, junit, markdown } = options;
-  for (const [name, value] of Object.entries({ count, jobs }))
-    if (!Number.isSafeInteger(value) || value < 1)
-      throw new ChaosError('bad_arguments', `${name}: expected a whole number above 0, found ${value}`);
-  if (!Number.isSafeInteger(seed))
-    throw new ChaosError('bad_arguments', `seed: expected a whole number, found ${seed}`);
   const runs: FinishedRun[] = [];
   const isInvalid = (): boolean => runs.some(({ results }) => results.verdict === 'invalid');
   const unfinished = (): string | undefined =>

@@ -3,13 +3,14 @@
 // results and the report. `analyze.ts` repeats those last steps from the folder alone.
 import { randomBytes } from 'node:crypto';
 
+import { z } from 'zod';
+
 import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { printableOutput, type Output } from '../../util/printable-output.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
-import { warnOfUnknownOptions } from '../../util/unknown-names.ts';
+import { checkOptions, expecting, OPTIONAL, type FieldsOf } from '../../util/parse-definition.ts';
 import { VERSION } from '../../version.ts';
-import { upgradeExperiment } from '../compat/upgrade-experiment.ts';
 import type { Aid, Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { INTERRUPTED, type Reason } from '../history/reason.ts';
@@ -24,7 +25,7 @@ import { runAndRepeat, type Attempt, type AttemptFacts, type Restrictions } from
 import type { RunObserver } from './run-dependencies.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
 import { CallGuard } from './setup/call-guard.ts';
-import { checkEnvironment, checkExperiment, checkRunOptions } from './setup/check-experiment.ts';
+import { checkEnvironment, checkExperiment } from './setup/check-experiment.ts';
 import type { Experiment } from './setup/experiment.ts';
 import { guardEnvironment } from './setup/guard-environment.ts';
 import { concludeAndStore, reasonOfFailure, type SystemChecks } from './storing/check-and-report.ts';
@@ -50,6 +51,19 @@ export interface RunOptions {
   /** Gives the shell command that runs this again, for the report and the summary. Default: none is shown. */
   readonly command?: (environment: Environment, directory: string) => string;
 }
+
+const runOptions = z.strictObject({
+  store: expecting('the path of a folder', (value) => typeof value === 'string'),
+  command: expecting(
+    'a function that returns the command',
+    (value) => typeof value === 'function',
+  ).optional(),
+  output: OPTIONAL.object,
+  signal: OPTIONAL.object,
+  keepData: OPTIONAL.flag,
+  checkTimeLimitMs: OPTIONAL.number,
+  stopAtFirstViolation: OPTIONAL.flag,
+} satisfies FieldsOf<RunOptions>);
 
 export interface RunOutcome {
   readonly folder: RunFolder;
@@ -86,16 +100,7 @@ export async function executeExperiment(
   options: RunOptions,
   extensions: RunExtensions = {},
 ): Promise<RunOutcome> {
-  warnOfUnknownOptions('runExperiment', options, {
-    store: true,
-    output: true,
-    signal: true,
-    keepData: true,
-    checkTimeLimitMs: true,
-    command: true,
-    stopAtFirstViolation: true,
-  });
-  checkRunOptions(options);
+  checkOptions('runExperiment', runOptions, options);
   checkExperiment(experiment);
   const printing = { ...options, ...(options.output && { output: printableOutput(options.output) }) };
   return await runAndRepeat(
@@ -134,7 +139,7 @@ export async function attemptExperiment(
 }
 
 async function runOnce(
-  given: Experiment,
+  experiment: Experiment,
   options: RunOptions,
   {
     afterOutage,
@@ -149,7 +154,6 @@ async function runOnce(
   { observer, planGroup, checkLogs, runCheckers, failure, onViolation }: RunExtensions,
   facts: AttemptFacts,
 ): Promise<RunOutcome> {
-  const experiment = upgradeExperiment(given);
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
   const policy = policyOfRun(experiment, afterOutage !== undefined);
   const workload = resolveWorkload(experiment);
@@ -182,7 +186,7 @@ async function runOnce(
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
-      checkEnvironment(await given.makeEnvironment(environmentOptions)),
+      checkEnvironment(await experiment.makeEnvironment(environmentOptions)),
     )
     .catch(async (error: unknown) => {
       await folder.remove();

@@ -52,7 +52,7 @@ import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { callFinalChecks } from './call-final-checks.ts';
+import { callFinalCheck } from './call-final-check.ts';
 import { environmentAssumptions, environmentReasons } from './environment-reasons.ts';
 import { performFinalReads } from './final-reads.ts';
 import { LiveCheck } from './live-check.ts';
@@ -276,7 +276,7 @@ export class Run {
       () => this.#stopEnvironment(),
       async () => this.#parts.guard.close(),
       async () =>
-        this.#report('run_failed', ...(await callFinalChecks(this.#experiment, this.#parts.callTimeoutMs))),
+        this.#report('run_failed', ...(await callFinalCheck(this.#experiment, this.#parts.callTimeoutMs))),
       async () => this.#noteEnd(),
       () => this.recorder.end(),
     ]);

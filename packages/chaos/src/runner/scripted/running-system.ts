@@ -9,28 +9,11 @@ export interface InjectedFault extends AsyncDisposable {
   heal(): Promise<void>;
 }
 
-/** The methods that a wrapper written for release 0.3.0 lacks. */
-interface LaterMethods {
-  /** What a node has printed so far. For a service or role, it is the output of all its nodes, one after the other. */
-  logs(name: string): Promise<string>;
-  /** An address by which `connectSystem` reaches this system from another process of this computer. */
-  share(): Promise<string>;
-}
-
-/**
- * An implementation may omit these methods, yet a caller needs no check for them. TypeScript adds no `undefined` to an optional
- * member of a mapped type if the member's type mentions `void`.
- */
-type OptionalToImplement<Methods> = {
-  [Name in keyof Partial<Methods>]: Methods[Name] | (Methods[Name] & void);
-};
-
 /**
  * A system that runs for a test. Its methods fail with a `ChaosError`. It keeps the process alive only while the program
  * listens for a signal.
  */
-export interface RunningSystem<Port extends string = string>
-  extends AsyncDisposable, OptionalToImplement<LaterMethods> {
+export interface RunningSystem<Port extends string = string> extends AsyncDisposable {
   /** Where the test reaches the nodes. The addresses survive every fault. */
   readonly nodes: readonly Endpoint<Port>[];
   /** The node with this name, or the first node of this service or role. */
@@ -39,6 +22,10 @@ export interface RunningSystem<Port extends string = string>
   inject(fault: string | ListedFault, target?: FaultTarget): Promise<InjectedFault>;
   /** Heals all faults. */
   heal(): Promise<void>;
+  /** What a node has printed so far. For a service or role, it is the output of all its nodes, one after the other. */
+  logs(name: string): Promise<string>;
+  /** An address by which `connectSystem` reaches this system from another process of this computer. */
+  share(): Promise<string>;
   /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
   stop(): Promise<void>;
 }

@@ -1,4 +1,5 @@
-import { nearestName } from '../../util/unknown-names.ts';
+import { nearest } from '@seaworthy/client/internal';
+
 import type { FaultRecord } from '../history/event.ts';
 import { aimsAtLeader } from '../history/fault-record.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
@@ -139,6 +140,6 @@ function whyNoEffect(
   const recorded = windows.map(({ kind }) => kind);
   const builtIn = FAULTS.map(({ fault }) => fault.name);
   if (builtIn.includes(name)) return 'it was never injected';
-  const nearest = nearestName(name, [...recorded, ...builtIn]);
-  return `no fault of this kind was recorded (the nearest known one is ${JSON.stringify(nearest)})`;
+  const similar = nearest(name, [...recorded, ...builtIn]);
+  return `no fault of this kind was recorded (the nearest known one is ${JSON.stringify(similar)})`;
 }

@@ -1,28 +1,23 @@
 import { expect, it } from 'vitest';
 
-import { upgradeExperiment } from '../../runner/compat/upgrade-experiment.ts';
 import { planGroups } from '../../runner/run/load/plan-groups.ts';
 import type { Experiment } from '../../runner/run/setup/experiment.ts';
 import { planOrderedKeys } from './plan-group.ts';
 
 /** The name, the processes and the rate of each group. */
 function groupsOf(fields: object): (string | number)[][] {
-  const given = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
-  const experiment = upgradeExperiment(given);
+  const experiment = { workload: 'kv', concurrency: 9, ratePerSecond: 100, ...fields } as Experiment;
   const groups = planGroups(experiment, planOrderedKeys(experiment));
   return groups.map((group) => [group.workload.name, group.processes, group.ratePerSecond]);
 }
 
-it.each(['extraWorkloads', 'besides'])(
-  '%s adds a group for ordered keys and one for transactions',
-  (field) => {
-    expect(groupsOf({ [field]: ['txn', 'watch', 'lease', 'fenced-lock', 'list-append'] })).toEqual([
-      ['kv', 9, 100],
-      ['ordered-keys', 7, 42],
-      ['list-append', 6, 20],
-    ]);
-  },
-);
+it('extraWorkloads adds a group for ordered keys and one for transactions', () => {
+  expect(groupsOf({ extraWorkloads: ['txn', 'watch', 'lease', 'fenced-lock', 'list-append'] })).toEqual([
+    ['kv', 9, 100],
+    ['ordered-keys', 7, 42],
+    ['list-append', 6, 20],
+  ]);
+});
 
 it.each(['lock', 'fenced-lock'])(
   '%s as the only workload gets all processes, plus an extra process that watches all keys',

@@ -44,7 +44,7 @@ export interface SeaworthyServerOptions {
   readonly env?: Readonly<Record<string, string>>;
   /** How the runner connects to the servers. Default: without TLS. */
   readonly reach?: ServerConnector;
-  /** @internal Set if a node may start from a compile cache. Images before 0.3.0 have no such cache. */
+  /** @internal Set if a node may start from a compile cache. The program of another release may lack one. */
   readonly usesCompileCache?: boolean;
   /** @internal See `keepsNetwork` in `ContainerSpec`. */
   readonly keepsNetwork?: boolean;

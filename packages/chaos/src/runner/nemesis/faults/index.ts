@@ -149,7 +149,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: randomRound },
 ];
 
-/** The name of the group of all faults with `isSingle`, which were the default in 0.2.0. */
+/** The name of the group of all faults with `isSingle`. */
 export const SINGLE = 'single';
 
 /** The names of all built-in faults and of their groups. */

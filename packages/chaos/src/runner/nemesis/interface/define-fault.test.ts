@@ -1,11 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
 
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
-import { planByRank } from '../../compat/ranked-planner.ts';
 import type { FaultRecord } from '../../history/event.ts';
+import { scheduleFromGoals } from '../planning/schedule.ts';
 import { play } from '../testing/play.test.support.ts';
 import { ScriptedEnvironment } from '../testing/scripted-environment.test.support.ts';
 import { defineFault, type FaultDefinition } from './define-fault.ts';
+import { policyOf } from './policy.ts';
 
 useVirtualTime();
 
@@ -20,7 +21,8 @@ function throws(): void {
 /** Injects the fault twice. */
 async function inject(changes: object): Promise<{ records: FaultRecord[]; outcome: unknown }> {
   const faults = [defineFault({ ...MINE, ...changes })];
-  const plan = planByRank(faults, { seed: 1, nodes: ['n1'], durationMs: 15_000 });
+  const options = { seed: 1, nodes: ['n1'], durationMs: 15_000, leadership: 'elected' } as const;
+  const plan = scheduleFromGoals(faults, { ...options, named: [faults], policy: policyOf(undefined) }).faults;
   const { lines, outcome } = await play(new ScriptedEnvironment(), plan, undefined, undefined, undefined, {
     faults,
   });

@@ -3,7 +3,6 @@
 import type { Random } from '../../../util/random.ts';
 import type { Environment, Facility } from '../../environment/environment.ts';
 import type { Effect, Reach } from '../../history/effects.ts';
-import type { DeprecatedFaultFields } from './deprecated-fields.ts';
 import type { Evidence } from './injection.ts';
 import type { LiveRun } from './nemesis.ts';
 
@@ -45,7 +44,7 @@ export interface ClientControl {
   raiseRateDuring?(step: () => Promise<void>): Promise<void>;
 }
 
-export interface FaultContext extends DeprecatedFaultFields {
+export interface FaultContext {
   /** Unique among the faults of a run. */
   readonly id: string;
   readonly environment: Environment;

@@ -3,7 +3,6 @@ import type { Application } from '../../history/application.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { RunView } from '../../view/run-view.ts';
-import type { RunFeedback } from './deprecated-fields.ts';
 import type { FaultPlan } from './fault-plan.ts';
 import type { ClientControl } from './fault.ts';
 import type { NemesisMode, Policy } from './policy.ts';
@@ -29,8 +28,6 @@ export interface NemesisContext {
   readonly timeLimitMs?: number;
   /** @internal */
   readonly run?: LiveRun | undefined;
-  /** @internal @deprecated */
-  readonly feedback?: RunFeedback;
 }
 
 /**

@@ -74,7 +74,7 @@ export function lackingTime(
 }
 
 /** The `faults` that the schedule does not have. */
-export function findUnplanned(
+function findUnplanned(
   planner: Planner,
   faults: readonly Fault[],
   options: TimetableOptions,

@@ -7,7 +7,6 @@ import type { Effect } from '../../history/effects.ts';
 import type { FaultRecord, NoteRecord } from '../../history/event.ts';
 import { Cuts } from '../faults/network/cuts.ts';
 import { callFault, findUnsupported } from '../interface/call-fault.ts';
-import { deprecatedFaultFields } from '../interface/deprecated-fields.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import { asPlanned, type Fault, type FaultContext, type FaultState } from '../interface/fault.ts';
 import { indeterminate, type Evidence, type Measured } from '../interface/injection.ts';
@@ -204,7 +203,6 @@ export class Injector {
         return await chooseNode(environment, target, busy());
       },
       run,
-      ...(run && deprecatedFaultFields(run)),
       overlapped: () => this.#overlapped.has(id),
       wait: (milliseconds) => wait(milliseconds, signal),
     };

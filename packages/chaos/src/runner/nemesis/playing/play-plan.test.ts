@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
-import { planFaults, type PlannedFault } from '../../compat/schedule.ts';
+import { planFaults, type PlannedFault } from '../planned-faults.ts';
 import type { FaultRecord } from '../../history/event.ts';
 import { LEADER, one, play } from '../testing/play.test.support.ts';
 import { ScriptedEnvironment } from '../testing/scripted-environment.test.support.ts';

@@ -1,6 +1,6 @@
 import { vi } from 'vitest';
 
-import type { FaultAction, PlannedFault } from '../../compat/schedule.ts';
+import type { FaultAction, PlannedFault } from '../planned-faults.ts';
 import type { Environment } from '../../environment/environment.ts';
 import type { FaultRecord, NoteRecord } from '../../history/event.ts';
 import { FAULTS } from '../faults/index.ts';

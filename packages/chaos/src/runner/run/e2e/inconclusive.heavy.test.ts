@@ -10,10 +10,8 @@ import {
   untilInVirtualTime,
   useVirtualTime,
 } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
-import { plannedNemesis } from '../../compat/planned-nemesis.ts';
-import { planFaults, type PlanOptions } from '../../compat/schedule.ts';
-import { chooseEnvironment } from '../../environment/choose-environment.ts';
-import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
+import { planFaults, plannedNemesis } from '../../nemesis/planned-faults.ts';
+import type { Environment } from '../../environment/environment.ts';
 import type { FaultRecord } from '../../history/event.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import { summarize } from '../output/summary.ts';
@@ -75,14 +73,6 @@ function collectWarnings(): () => unknown[] {
 const nemesisOf = (act: Nemesis['run']): Nemesis => ({ names: [], run: act });
 
 describe('a run is inconclusive', () => {
-  it('if a requested fault did not fit into the time', async () => {
-    collectWarnings();
-    const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kinds: ['kill'] }));
-    expect(await unknownReasonsOf(run({ nemesis }))).toContain(
-      'the requested fault kill never took effect: the time limit is too short; use 8 s',
-    );
-  });
-
   it('if a fault is planned for after the time limit', async () => {
     const plan = planFaults({ seed: 1, nodes: ['n1'], durationMs: 8000, kinds: ['kill'] });
     expect(await unknownReasonsOf(run({ nemesis: plannedNemesis(plan) }))).toContain(
@@ -122,11 +112,6 @@ describe('a run is inconclusive', () => {
     expect(reasons.join()).toMatch(/environment\.cut\(\) did not return within/);
   });
 
-  it('if no kind of fault was named and none fits', async () => {
-    const nemesis = plannedNemesis(planFaults({ seed: 1, nodes: ['n1'], durationMs: 100 }));
-    expect((await unknownReasonsOf(run({ nemesis }))).join()).toContain('no fault fits the time limit');
-  });
-
   it("if a client's teardown fails", async () => {
     let cluster: FakeCluster;
     const makeClient = (): FakeClient =>
@@ -146,13 +131,6 @@ describe('a run is inconclusive', () => {
       "the experiment's finalCheck failed: no such file",
     );
   });
-});
-
-it("the former names of an experiment's fields still work", async () => {
-  const older: object = { leaderTimeoutMs: 500, windUp: () => Promise.resolve(['a backup is missing']) };
-  const reasons = await unknownReasonsOf(run(older, (cluster) => void cluster.kill('n3')));
-  expect(reasons).toContain('a backup is missing');
-  expect(reasons.join()).toContain('n3 never came up');
 });
 
 describe('a run fails with a typed error', () => {
@@ -275,22 +253,6 @@ describe('a run', () => {
     expect((await analyzeRun(folder)).results.reasons).not.toContain(missed);
   });
 
-  it('warns of unknown options, and names the nearest known ones', async () => {
-    const warnings = collectWarnings();
-    await run({ timeLimit: 5 } as Partial<Experiment>, undefined, { checker: 1 } as Partial<RunOptions>);
-    planFaults({ seed: 1, nodes: ['n1'], durationMs: 100, kind: 'kill' } as PlanOptions);
-    const system = { name: 'x', member: {} };
-    const options = { system, nodes: [], port: 1 } as unknown as EnvironmentOptions;
-    await expect(chooseEnvironment('docker', options)).rejects.toThrow();
-    expect(warnings()).toEqual([
-      'runExperiment ignores the unknown option "checker" (the nearest known one is "checkTimeLimitMs")',
-      'runExperiment ignores the unknown option "timeLimit" (the nearest known one is "timeLimitSeconds")',
-      'planFaults ignores the unknown option "kind" (the nearest known one is "kinds")',
-      'chooseEnvironment ignores the unknown option "port" (the nearest known one is "firstPort")',
-      'the system under test ignores the unknown option "member" (the nearest known one is "members")',
-    ]);
-  });
-
   it('shows a command for running it again only if it was given one', async () => {
     const plain = await run({});
     expect(await readFile(plain.folder.file('report'), 'utf8')).toContain('"command":null');
@@ -301,8 +263,7 @@ describe('a run', () => {
   });
 });
 
-it('the final check is called under both of its names, `finalCheck` and `windUp`', async () => {
-  const problem = (text: string) => () => Promise.resolve([text]);
-  const both: object = { windUp: problem('older'), finalCheck: problem('newer') };
-  expect(await unknownReasonsOf(run(both))).toEqual(expect.arrayContaining(['older', 'newer']));
+it('a problem that the final check reports makes the run inconclusive', async () => {
+  const finalCheck = (): Promise<string[]> => Promise.resolve(['a backup is missing']);
+  expect(await unknownReasonsOf(run({ finalCheck }))).toContain('a backup is missing');
 });

@@ -121,8 +121,8 @@ it.each<[object, RegExp]>([
   [{ client: undefined }, /exactly one of client and makeClient, found neither/],
   [{ makeClient: () => undefined }, /found both/],
   [{ client: undefined, makeClient: () => undefined }, /set needs the option client/],
-  [{ extraWorkloads: ['lokc'] }, /extraWorkloads: expected some of txn.*found lokc/],
-  [{ besides: ['lokc'] }, /besides: expected/],
+  [{ extraWorkloads: ['lokc'] }, /extraWorkloads: expected some of txn.*found \[ 'lokc' \]/],
+  [{ besides: ['lokc'] }, /"besides" \(it was renamed to "extraWorkloads"\)/],
   [{ workload: 'txn' }, /txn needs makeClient/],
   [{ workload: { name: 'own' } }, /workload\.generator/],
 ])('an experiment is refused if client and workload do not fit: %#', (change, message) => {

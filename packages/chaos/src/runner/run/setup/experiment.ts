@@ -6,18 +6,8 @@ import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import type { ExtraWorkloadName, WorkloadName } from '../../workloads/workload-names.ts';
 import type { WorkloadDefinition } from '../../workloads/workload.ts';
 
-/** The former names of fields of an experiment. */
-interface OlderExperimentFields {
-  /** @deprecated Use `extraWorkloads`. */
-  readonly besides?: readonly ExtraWorkloadName[];
-  /** @deprecated Use `startTimeoutMs`. */
-  readonly leaderTimeoutMs?: number;
-  /** @deprecated Use `finalCheck`. */
-  readonly windUp?: () => Promise<readonly string[]>;
-}
-
 /** Everything about a run. */
-export interface Experiment extends OlderExperimentFields {
+export interface Experiment {
   /** The name of the folder for the experiment's runs. It may contain letters, digits, dots and dashes. */
   readonly name: string;
   /** The ids of the nodes, such as `n1`. */

@@ -20,10 +20,6 @@ export interface KeysCheckInput {
   readonly clocks: Clocks;
   /** Whether the store may compact without a client's request. Default false. */
   readonly mayHaveCompacted?: boolean;
-  /** @deprecated Use `watchLogs`. */
-  readonly tellings?: readonly WatchLog[];
-  /** @deprecated Use `mayHaveCompacted`. */
-  readonly isForgetful?: boolean;
 }
 
 /**
@@ -31,14 +27,7 @@ export interface KeysCheckInput {
  * history has no such operations.
  */
 export function checkKeys(input: KeysCheckInput): KeysResults | null {
-  const older: { readonly tellings?: readonly WatchLog[]; readonly isForgetful?: boolean } = input;
-  const {
-    history,
-    clocks,
-    watchLogs = older.tellings ?? [],
-    mayHaveCompacted = older.isForgetful ?? false,
-  } = input;
-  return checkKeysIn(history, { clocks, watchLogs, mayHaveCompacted });
+  return checkKeysIn(input.history, input);
 }
 
 /** Like {@link checkKeys}, for a history that need not be in memory. It is iterated twice. */

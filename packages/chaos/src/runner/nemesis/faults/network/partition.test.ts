@@ -4,7 +4,7 @@ import {
   untilInVirtualTime,
   useVirtualTime,
 } from '../../../../util/virtual-time/use-virtual-time.test.support.ts';
-import type { PlannedFault } from '../../../compat/schedule.ts';
+import type { PlannedFault } from '../../planned-faults.ts';
 import type { FaultRecord } from '../../../history/event.ts';
 import { contextOf, LEADER, one, play } from '../../testing/play.test.support.ts';
 import { addressOf, ScriptedEnvironment } from '../../testing/scripted-environment.test.support.ts';

@@ -1,14 +1,13 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import { ChaosError } from '../../errors.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { FaultRecord } from '../history/event.ts';
-import { FAULT_KINDS, type FaultKind } from '../nemesis/faults/kinds.ts';
-import { LEADER, one, play, type Line } from '../nemesis/testing/play.test.support.ts';
-import { ScriptedEnvironment } from '../nemesis/testing/scripted-environment.test.support.ts';
-import { ScriptedMembers } from '../nemesis/testing/scripted-members.test.support.ts';
-import { plannedNemesis } from './planned-nemesis.ts';
-import { planFaults, type PlannedFault } from './schedule.ts';
+import { FAULT_KINDS } from './faults/kinds.ts';
+import { LEADER, one, play, type Line } from './testing/play.test.support.ts';
+import { ScriptedEnvironment } from './testing/scripted-environment.test.support.ts';
+import { ScriptedMembers } from './testing/scripted-members.test.support.ts';
+import { planFaults, plannedNemesis, type PlannedFault } from './planned-faults.ts';
 
 useVirtualTime();
 
@@ -20,31 +19,22 @@ function outcomes(lines: readonly Line[]): string[] {
 }
 
 describe('a planned nemesis', () => {
-  it('still requires the requested kinds of fault that did not fit into the plan', () => {
-    const warning = vi.spyOn(process, 'emitWarning').mockReturnValue();
-    onTestFinished(() => warning.mockRestore());
-    const kinds: FaultKind[] = ['kill', 'pause', 'partition-one'];
-    const plan = planFaults({ seed: 1, nodes: ['n1'], durationMs: 8000, kinds });
-    expect(plan).toHaveLength(1);
-    expect(new Set(plannedNemesis(plan).names)).toEqual(new Set(kinds));
-    expect(new Set(plannedNemesis(plan.map((fault) => ({ ...fault }))).names)).toEqual(new Set(kinds));
-    expect(warning.mock.calls.map(([text]) => text)).toEqual([
-      'partition-one cannot be planned: it needs at least 2 nodes',
-      'pause cannot be planned: the time limit is too short; use 13 s',
-    ]);
+  it('requires a requested kind of fault even if the environment does not support it', async () => {
+    const environment = new ScriptedEnvironment();
+    environment.unavailable.add('pause');
+    const plan = planFaults({ seed: 1, nodes, durationMs: 20_000, kinds: ['kill', 'pause'] });
+    expect((await plannedNemesis(plan).namesIn?.(environment))?.toSorted()).toEqual(['kill', 'pause']);
   });
 
-  it('requires by default only the kinds of fault that the environment supports', async () => {
+  it('requires by default only the kinds of fault that the environment supports, also in a copy of the plan', async () => {
     const environment = new ScriptedEnvironment();
-    const namesIn = async (durationMs: number): Promise<string[] | undefined> =>
-      (await plannedNemesis(planFaults({ seed: 1, nodes, durationMs })).namesIn?.(environment))?.toSorted();
-    environment.unavailable.add('clock-monotonic');
-    const others = FAULT_KINDS.filter((kind) => !/clock|member/.test(kind)).sort();
-    expect(await namesIn(90_000)).toEqual(['clock-jump', ...others]);
+    const plan = structuredClone(planFaults({ seed: 1, nodes, durationMs: 300_000 }));
+    const namesIn = async (): Promise<string[] | undefined> =>
+      (await plannedNemesis(plan).namesIn?.(environment))?.toSorted();
+    expect(plan.map(({ action }) => action.kind)).toContain('member-remove');
+    expect(await namesIn()).toEqual(FAULT_KINDS.filter((kind) => !/member/.test(kind)).sort());
     environment.readClock = () => Promise.reject(new ChaosError('fault_unsupported', 'no clock'));
-    expect(await namesIn(90_000)).toEqual(others);
-    // The time slot of the unsupported clock jump is given to the next kind.
-    expect(await namesIn(14_000)).toEqual(['kill', 'partition-leader']);
+    expect(await namesIn()).toEqual(FAULT_KINDS.filter((kind) => !/clock|member/.test(kind)).sort());
   });
 
   it('refuses a hand-written plan that has an unknown kind', () => {
