@@ -1,5 +1,5 @@
 import { adviseOn, requireSuccess } from './advice.ts';
-import { readHistoryStream } from './history/bytes.ts';
+import { readHistoryStream } from './history/history.ts';
 import type { History, ReadOptions } from './history/history.ts';
 import type { BuiltInModel } from './models/built-in.ts';
 import { listAppend } from './models/list-append/model.ts';

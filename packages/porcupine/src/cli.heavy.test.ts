@@ -198,7 +198,7 @@ describe('porcupine check', () => {
     expect((await run(['check', 'a', '--model', 'register'], log)).code).toBe(0);
     const { code, err } = await run(['check', 'a', '--model', 'register', '--format', 'jsonl'], log);
     expect(code).toBe(254);
-    expect(err).toContain('a: line 1, column 1: expected a JSON value, found INFO  jepsen.util');
+    expect(err).toContain('a: line 1, column 1: expected an event in JSON, found a syntax error');
   });
 
   it('writes a picture of the history with --html', async () => {

@@ -53,8 +53,7 @@ export type { Chain } from './models/chain.ts';
 export type { CellModel } from './models/register/register.ts';
 export type { CellInput, CellKey, CellOutput, CellState, RefusedCas, Value } from './values/cell.ts';
 
-export { parseHistory, readHistory } from './history/history.ts';
-export { readHistoryStream } from './history/bytes.ts';
+export { parseHistory, readHistory, readHistoryStream } from './history/history.ts';
 export type { History, HistoryCodec, ReadOptions } from './history/history.ts';
 export type { TextOptions } from './history/event-reader.ts';
 export type { EventOrder } from './history/clock-order.ts';

@@ -20,3 +20,4 @@ export {
   reportFullHeap,
   runTransactionCommand,
 } from './transaction-command/transaction-command.ts';
+export { decodeText } from './history/encoding.ts';

@@ -182,7 +182,10 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
     .option('--total <number>', 'with bank: the sum of all balances (default: the sum in the first read)')
     .option('--negative-balances', 'with bank: a balance may be below 0')
     .addOption(new Option('--format <name>', 'file format (default: detected)').choices(HISTORY_FORMATS))
-    .option('--encoding <name>', 'utf-8, utf-16le, latin1, ... (default: detected)')
+    .option(
+      '--encoding <name>',
+      'of a file without a byte order mark: utf-8 (default), utf-16le, latin1, ...',
+    )
     .option(
       '--initial <value>',
       'initial value of registers and keys (default: none); "0" in quotes is a string',

@@ -1,17 +1,27 @@
-import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
 
+import { decodeText } from '@seaworthy/porcupine/internal';
+
+import { ChaosError, messageOf } from '../errors.ts';
+
 /**
- * Reads a file that a person wrote. It must be UTF-8, or UTF-16 with a byte order mark, as is common on Windows. Throws
- * on invalid bytes, instead of turning them into replacement characters.
+ * Reads a file that a user gives the runner. It must be UTF-8, or UTF-16 with a byte order mark, as is common on
+ * Windows. Throws on invalid bytes, instead of turning them into replacement characters.
  */
 export async function readTextFile(path: string): Promise<string> {
-  const bytes = await readFile(path);
-  const mark = bytes.toString('hex', 0, 2);
-  if (mark === 'fffe' || mark === 'feff')
-    return new TextDecoder(mark === 'fffe' ? 'utf-16le' : 'utf-16be', { fatal: true }).decode(bytes);
-  if (isUtf8(bytes)) return new TextDecoder().decode(bytes);
-  const lines = bytes.toString('latin1').split('\n');
-  const index = lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')));
-  throw new Error(`line ${index + 1} is not UTF-8; save the file as UTF-8`);
+  let text = '';
+  for await (const piece of decodeText([await readFile(path)], 'utf-8', 'save the file as UTF-8'))
+    text += piece;
+  return text;
+}
+
+/** Like {@link readTextFile}, but returns undefined if there is no such file. Throws `unreadable_file`. */
+export async function readTextFileIfAny(path: string): Promise<string | undefined> {
+  try {
+    return await readTextFile(path);
+  } catch (cause) {
+    if (['ENOENT', 'ENOTDIR', 'EISDIR'].includes((cause as NodeJS.ErrnoException).code ?? ''))
+      return undefined;
+    throw new ChaosError('unreadable_file', `cannot read ${path}: ${messageOf(cause)}`, { cause });
+  }
 }

@@ -44,7 +44,7 @@ const OPTIONS = {
   encoding: {
     type: 'string',
     placeholder: 'NAME',
-    description: 'utf-8, utf-16le, latin1, ... (default: detected)',
+    description: 'of a file without a byte order mark: utf-8 (default), utf-16le, latin1, ...',
   },
   initial: {
     type: 'string',

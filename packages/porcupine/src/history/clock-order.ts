@@ -1,5 +1,5 @@
 import { problem } from './event.ts';
-import type { HistoryEvent } from './event.ts';
+import type { Clock, HistoryEvent } from './event.ts';
 
 /** The ways to order events: by the order of their lines, or by their timestamps. */
 export const EVENT_ORDERS = ['lines', 'time'] as const;
@@ -23,6 +23,11 @@ export class ClockOrder {
   readonly #latestThen: number[] = [];
   #last: HistoryEvent | undefined;
   #latest = -Infinity;
+  readonly #clock: Clock;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
 
   /**
    * The position of an event if events are ordered by time. Only the times of the same process must then agree with the
@@ -37,6 +42,10 @@ export class ClockOrder {
       throw problem(event, 'INVALID_EVENT', expected, 'none', 'time');
     }
     if (process === 'nemesis') return time;
+    if (Math.abs(time) > Number.MAX_SAFE_INTEGER) {
+      const expected = 'times of one clock within 100 days of the first, so that they can be ordered exactly';
+      throw problem(event, 'INVALID_EVENT', expected, this.#clock.show(time), 'time');
+    }
     this.#expect(event, time, process);
     this.#own[process] = event;
     this.#latestThen[process] = time;
@@ -68,8 +77,8 @@ export class ClockOrder {
         : own === this.#last && isOwn
           ? 'the previous event'
           : `an event at or before line ${own.line}`;
-    const expected = `"time" not to run backwards: at least ${latest}, which is the time of ${what}`;
+    const expected = `"time" not to run backwards: at least ${this.#clock.show(latest)}, which is the time of ${what}`;
     const way = isOwn ? '' : ' (set the option "order" to lines or time to choose which order counts)';
-    return problem(event, 'INDEX_ORDER', expected, `${time}${way}`, 'time');
+    return problem(event, 'INDEX_ORDER', expected, `${this.#clock.show(time)}${way}`, 'time');
   }
 }

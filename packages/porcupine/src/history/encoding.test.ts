@@ -1,7 +1,8 @@
+import { createReadStream } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { register } from '../models/register/register.ts';
-import { readHistoryStream } from './bytes.ts';
+import { readHistoryStream } from './history.ts';
 
 const TEXT = '{"process":1,"type":"invoke","f":"write","value":"für"}\n';
 const le = (text: string) => Buffer.from(text, 'utf16le');
@@ -24,14 +25,34 @@ describe('the bytes of a history', () => {
   it.each([
     ['UTF-8', Buffer.from(TEXT)],
     ['UTF-8 with a mark', Buffer.from(`\ufeff${TEXT}`)],
-    ['UTF-16, little end first', le(TEXT)],
     ['UTF-16, little end first, with a mark', le(`\ufeff${TEXT}`)],
-    ['UTF-16, big end first', be(TEXT)],
     ['UTF-16, big end first, with a mark', be(`\ufeff${TEXT}`)],
     ['gzip', gzipSync(TEXT)],
     ['gzip of UTF-16', gzipSync(le(`\ufeff${TEXT}`))],
   ])('are decoded from this encoding: %s', async (_name, bytes) => {
     for (const size of [1, 5, 1_000]) expect(await read(bytes, size)).toEqual(['für']);
+  });
+
+  it.each([
+    ['utf-16le', le(TEXT)],
+    ['utf-16be', be(TEXT)],
+  ])('need the option "encoding" if they are %s without a mark', async (encoding, bytes) => {
+    await expect(read(bytes, 1_000)).rejects.toThrow(/UTF-16 without a byte order mark; .*--encoding/);
+    expect(await read(bytes, 3, encoding)).toEqual(['für']);
+  });
+
+  it.each([
+    ['windows-1252', [0x80, 0x93], '€“'],
+    ['shift_jis', [0x82, 0xa0], 'あ'],
+  ])('may be in %s', async (encoding, bytes, text) => {
+    const [before = '', after = ''] = TEXT.split('für');
+    const file = Buffer.concat([Buffer.from(before), Buffer.from(bytes), Buffer.from(after)]);
+    for (const size of [1, 1_000]) expect(await read(file, size, encoding)).toEqual([text]);
+  });
+
+  it('are refused with the error of a file that cannot be opened', async () => {
+    const missing = createReadStream(new URL('./missing.jsonl', import.meta.url));
+    await expect(readHistoryStream(missing, register)).rejects.toMatchObject({ code: 'ENOENT' });
   });
 
   it('may consist of several gzip members', async () => {
@@ -43,7 +64,7 @@ describe('the bytes of a history', () => {
     const bytes = Buffer.from(TEXT, 'latin1');
     for (const size of [1, 1_000]) {
       await expect(read(bytes, size)).rejects.toThrow(
-        'line 1, column 52: expected text in UTF-8, found the byte 0xfc (set the option "encoding" to read another encoding)',
+        'line 1, column 52: expected text in UTF-8, found the byte 0xfc; name the encoding of the file with --encoding or the option "encoding"',
       );
     }
     expect(await read(bytes, 9, 'latin1')).toEqual(['für']);
@@ -56,8 +77,9 @@ describe('the bytes of a history', () => {
       Buffer.concat([gzipSync(TEXT).subarray(0, 10), Buffer.from('nonsense')]),
       'expected a complete gzip file',
     ],
-    [Buffer.from('PK\u0003\u0004....'), 'found a file compressed with zip'],
-    [Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'found bytes that look like UTF-32'],
+    [Buffer.from('PK\u0003\u0004....'), 'expected a history in one of the formats'],
+    [Buffer.from(TEXT).subarray(0, 52), 'found the end of the file in the middle of a character'],
+    [Buffer.from([0xff, 0xfe, 0, 0, 0x7b, 0, 0, 0]), 'found zero bytes'],
     [le(`\ufeff${TEXT}`).subarray(0, 41), 'expected text in UTF-16LE'],
   ])(
     'are refused if they are neither text in a supported encoding nor intact gzip',

@@ -1,144 +1,127 @@
 import { ArgumentError } from '../errors.ts';
-import { gunzip } from './gunzip.ts';
 import { HistoryTextError, placeAfter } from './place.ts';
 import type { Place } from './place.ts';
-import { Utf8Decoder } from './utf8.ts';
 
-type AnyDecoder = InstanceType<typeof TextDecoder>;
+type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
 const START: Place = { line: 1, column: 1 };
-/** The number of leading bytes that are examined to detect compression and encoding. */
-const HEAD = 6;
-
-/** Turns bytes into text, a piece at a time. */
-export interface Decoder {
-  /** @throws {HistoryTextError} if the bytes are not valid in the encoding. */
-  decode(chunk: Uint8Array): string;
-  end(): string;
-}
+/** Enough bytes for a byte order mark, and for the magic number of gzip. */
+const HEAD = 4;
 
 /**
- * Decodes bytes into text. It decompresses gzip, and detects UTF-16 from the first bytes.
+ * Decodes the bytes of a user's file, which may be compressed with gzip. A byte order mark names the encoding. Without
+ * a mark, the encoding is `label`. Invalid bytes are never replaced, since that could make two values equal.
  *
- * @param label an encoding that `TextDecoder` knows. Default: the detected encoding, or else UTF-8.
+ * @param remedy tells the user what to do about a file in another encoding.
+ * @throws {HistoryTextError} if the bytes are not valid in the encoding, or if the gzip data is damaged.
+ * @throws {ArgumentError} if there is no encoding with that label.
  */
 export async function* decodeText(
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-  label: string | undefined,
-): AsyncGenerator<string> {
-  const { head, rest } = await takeHead(chunks);
-  if (head[0] === 0x1f && head[1] === 0x8b) {
-    yield* decodeText(gunzip(rest), label);
-    return;
-  }
-  const archive = ARCHIVES.find(([, ...bytes]) => startsWith(head, bytes))?.[0];
-  if (archive !== undefined) {
-    throw new HistoryTextError(
-      'UNKNOWN_FORMAT',
-      START,
-      'plain text, or text compressed with gzip',
-      `a file compressed with ${archive}`,
-    );
-  }
-  const decoder = decoderOf(label ?? guessEncoding(head));
-  for await (const chunk of rest) yield decoder.decode(chunk);
-  yield decoder.end();
-}
-
-const ARCHIVES: readonly (readonly [name: string, ...bytes: number[]])[] = [
-  ['zip', 0x50, 0x4b, 0x03, 0x04],
-  ['zstd', 0x28, 0xb5, 0x2f, 0xfd],
-  ['xz', 0xfd, 0x37, 0x7a, 0x58, 0x5a],
-  ['bzip2', 0x42, 0x5a, 0x68],
-];
-
-function startsWith(head: Uint8Array, bytes: readonly number[]): boolean {
-  return bytes.every((byte, i) => head[i] === byte);
-}
-
-/**
- * Detects the encoding from a byte order mark, or from the zero bytes in the first two characters. The latter works
- * because every format begins with ASCII.
- */
-function guessEncoding(head: Uint8Array): string {
-  const [a = 1, b = 1, c = 1, d = 1] = head;
-  if ((a === 0xff && b === 0xfe && c === 0 && d === 0) || (a === 0 && b === 0)) {
-    throw new HistoryTextError(
-      'UNKNOWN_FORMAT',
-      START,
-      'text in UTF-8 or UTF-16',
-      'bytes that look like UTF-32',
-    );
-  }
-  if ((a === 0xff && b === 0xfe) || (a !== 0 && b === 0 && d === 0)) return 'utf-16le';
-  if ((a === 0xfe && b === 0xff) || (a === 0 && c === 0)) return 'utf-16be';
-  return 'utf-8';
-}
-
-function decoderOf(label: string): Decoder {
-  let decoder: AnyDecoder;
+  chunks: Chunks,
+  label = 'utf-8',
+  remedy = 'name the encoding of the file with --encoding or the option "encoding", such as latin1 or utf-16le',
+): AsyncGenerator<string, void> {
+  const pieces = withHead(chunks);
   try {
-    decoder = new TextDecoder(label, { fatal: true, ignoreBOM: true });
-  } catch {
-    throw new ArgumentError(`expected an encoding such as utf-8, utf-16le or latin1, found ${label}`);
+    // Read before anything else is awaited, or the error of a stream that cannot be opened would find no listener.
+    const head = (await pieces.next()).value ?? new Uint8Array();
+    if (head[0] === 0x1f && head[1] === 0x8b) return yield* decodeText(gunzip(head, pieces), label, remedy);
+    // Some releases of Node.js decode windows-1252 wrongly, so the library brings its own decoder. In a browser, this
+    // entry point uses the browser's. It is loaded here so that a program that reads no bytes needs no dependency.
+    const { getBOMEncoding, normalizeEncoding, TextDecoder } =
+      await import('@exodus/bytes/encoding-browser.js');
+    const named = normalizeEncoding(label);
+    if (named === null || named === 'replacement')
+      throw new ArgumentError(`expected an encoding such as utf-8, utf-16le or latin1, found ${label}`);
+    const encoding = getBOMEncoding(head) ?? named;
+    const decoder = new TextDecoder(encoding, { fatal: true });
+    // A decoder does not say where it failed. This second one stays a chunk behind, to repeat that chunk byte by byte.
+    const follower = new TextDecoder(encoding, { fatal: true });
+    let place = START;
+    const refuse = (found: string, cause?: unknown): HistoryTextError => {
+      const code = encoding === 'utf-8' ? 'INVALID_UTF8' : 'INVALID_ENCODING';
+      const expected = `text in ${encoding.toUpperCase()}`;
+      return new HistoryTextError(code, place, expected, `${found}; ${remedy}`, { cause });
+    };
+    for (let bytes: Uint8Array | undefined = head; ; bytes = (await pieces.next()).value) {
+      let text: string;
+      try {
+        text = decoder.decode(bytes, { stream: bytes !== undefined });
+      } catch (cause) {
+        if (bytes === undefined) throw refuse('the end of the file in the middle of a character', cause);
+        const { before, byte } = findInvalid(bytes, (next) => follower.decode(next, { stream: true }));
+        place = placeAfter(place, before, before.length);
+        throw refuse(`the byte 0x${byte.toString(16).padStart(2, '0')}`, cause);
+      }
+      if (bytes === head && text.includes('\0'))
+        throw refuse('zero bytes, as in UTF-16 without a byte order mark');
+      yield text;
+      if (bytes === undefined) return;
+      follower.decode(bytes, { stream: true });
+      place = placeAfter(place, text, text.length);
+    }
+  } finally {
+    await pieces.return(undefined);
   }
-  return decoder.encoding === 'utf-8' ? new Utf8Decoder() : new OtherDecoder(decoder);
 }
 
-/** Decodes any encoding other than UTF-8. Its errors give only the approximate position of the invalid bytes. */
-class OtherDecoder implements Decoder {
-  readonly #decoder: AnyDecoder;
-  #place = START;
-
-  constructor(decoder: AnyDecoder) {
-    this.#decoder = decoder;
+/** Finds the first byte of the character that `decode` refuses, and the text before it. */
+function findInvalid(
+  bytes: Uint8Array,
+  decode: (bytes: Uint8Array) => string,
+): { readonly before: string; readonly byte: number } {
+  let before = '';
+  let start = 0;
+  try {
+    for (let at = 0; at < bytes.length; at++) {
+      const text = decode(bytes.subarray(at, at + 1));
+      before += text;
+      if (text !== '') start = at + 1;
+    }
+  } catch {
+    // This is the error that the caller reports.
   }
+  return { before, byte: bytes[start] ?? 0 };
+}
 
-  decode(chunk: Uint8Array): string {
-    return this.#decode(chunk, true);
+/** Yields the same bytes, with the first {@link HEAD} of them as a chunk of their own. */
+async function* withHead(chunks: Chunks): AsyncGenerator<Uint8Array, undefined> {
+  const head: number[] = [];
+  for await (const chunk of chunks) {
+    const missing = HEAD - head.length;
+    head.push(...chunk.subarray(0, missing));
+    if (head.length < HEAD) continue;
+    if (missing > 0) yield Uint8Array.from(head);
+    yield chunk.subarray(missing);
   }
+  if (head.length < HEAD) yield Uint8Array.from(head);
+}
 
-  end(): string {
-    return this.#decode(new Uint8Array(), false);
-  }
-
-  #decode(bytes: Uint8Array, stream: boolean): string {
+async function* gunzip(head: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const { readable, writable } = new DecompressionStream('gzip');
+  const writer = writable.getWriter();
+  let unread: { readonly cause: unknown } | undefined;
+  async function* source(): AsyncGenerator<Uint8Array> {
+    yield head;
     try {
-      const text = this.#decoder.decode(bytes, { stream });
-      this.#place = placeAfter(this.#place, text, text.length);
-      return text;
+      yield* rest;
     } catch (cause) {
-      const expected = `text in ${this.#decoder.encoding.toUpperCase()} from here on`;
-      throw new HistoryTextError(
-        'INVALID_ENCODING',
-        this.#place,
-        expected,
-        'bytes that are not valid in that encoding',
-        { cause },
-      );
+      unread = { cause };
+      throw cause;
     }
   }
-}
-
-async function takeHead(chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>) {
-  const iterator = iterate(chunks);
-  const held: Uint8Array[] = [];
-  const head: number[] = [];
-  while (head.length < HEAD) {
-    const next = await iterator.next();
-    if (next.done === true) break;
-    held.push(next.value);
-    head.push(...next.value.subarray(0, HEAD - head.length));
+  // Each write is awaited, because `pipeThrough` would read thousands of chunks ahead in Node.js.
+  const feed = async (): Promise<void> => {
+    for await (const chunk of source()) await writer.write(chunk);
+    await writer.close();
+  };
+  // The reading side reports what goes wrong.
+  feed().catch((cause: unknown) => writer.abort(cause).catch(() => undefined));
+  try {
+    for await (const chunk of readable) yield chunk as Uint8Array;
+  } catch (cause) {
+    if (unread !== undefined) throw unread.cause;
+    const found = `data that cannot be decompressed: ${cause instanceof Error ? cause.message : String(cause)}`;
+    throw new HistoryTextError('INVALID_ENCODING', START, 'a complete gzip file', found, { cause });
   }
-  async function* rest(): AsyncGenerator<Uint8Array> {
-    yield* held;
-    yield* iterator;
-  }
-  return { head: Uint8Array.from(head), rest: rest() };
-}
-
-async function* iterate(
-  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> {
-  yield* chunks;
 }

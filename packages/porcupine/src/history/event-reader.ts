@@ -9,8 +9,8 @@ export interface TextOptions {
   /** Default: detected from the text. */
   readonly format?: HistoryFormat;
   /**
-   * The name of the text encoding, such as `latin1`. It must be a name that `TextDecoder` accepts. Default: detected
-   * from the first bytes, or else UTF-8.
+   * The name of the text encoding, such as `latin1`. It must be a name that `TextDecoder` accepts. A byte order mark
+   * in the file takes precedence. Default: UTF-8.
    */
   readonly encoding?: string;
   /** The maximum number of characters in one line, or in one operation in EDN. Default: 8 Mi. */
@@ -45,7 +45,7 @@ export class EventReader {
   /** @throws {HistoryTextError} */
   write(text: string): void {
     if (text === '') return;
-    // A byte order mark is not part of the first value.
+    // Text that the caller has decoded, as with `readFileSync(path, 'utf8')`, may still have its byte order mark.
     const isMarked = !this.#begun && text.startsWith('\uFEFF');
     this.#begun = true;
     const followsReturn = this.#endsWithReturn && text.startsWith('\n');

@@ -15,6 +15,8 @@ export interface RawEvent {
    * event did not come from text.
    */
   readonly locate?: (field?: string) => Place;
+  /** The digits of the event's time, if the parser had to round the number in `value`. */
+  readonly exactTime?: string | undefined;
 }
 
 /** One event of a history, validated. Fields this package does not know are in {@link HistoryEvent.fields}. */
@@ -24,6 +26,7 @@ export interface HistoryEvent {
   readonly index: number;
   /**
    * Monotonic nanoseconds since the start of the run, if recorded. It determines the order only with `order: 'time'`.
+   * If the recorded times are too large for a number, as Unix times are, they count from the first event.
    */
   readonly time: number | undefined;
   readonly process: number | 'nemesis';
@@ -36,13 +39,13 @@ export interface HistoryEvent {
 }
 
 /** Validates the fields that all events have, whatever the model. */
-export function readEvent(raw: RawEvent, position: number): HistoryEvent {
+export function readEvent(raw: RawEvent, position: number, clock: Clock): HistoryEvent {
   const { line, locate } = raw;
   const fields = readFields(raw);
   const event = {
     line,
     index: readIndex(fields, raw, position),
-    time: readTime(fields, raw),
+    time: clock.read(fields, raw),
     process: readProcess(fields, raw),
     type: readType(fields, raw),
     f: readName(fields, raw),
@@ -55,6 +58,7 @@ export function readEvent(raw: RawEvent, position: number): HistoryEvent {
   if (event.type === 'invoke' || event.type === 'ok') {
     refuseRounded(raw, 'value', fields.value);
     if (fields.current !== undefined) refuseRounded(raw, 'current', fields.current);
+    if (fields.owner !== undefined) refuseRounded(raw, 'owner', fields.owner);
   }
   return event;
 }
@@ -111,11 +115,20 @@ export function printable(text: string): string {
   return text.replace(/\p{Cc}/gu, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
+/** No real value is nested this deeply. */
+const MAX_DEPTH = 200;
+
 /**
  * Refuses numbers that JavaScript has rounded, since two different values could become equal and change the verdict.
  */
 export function refuseRounded(raw: RawEvent, field: string, value: unknown, depth = 0): void {
-  if (Array.isArray(value) && depth < 3) for (const item of value) refuseRounded(raw, field, item, depth + 1);
+  if (typeof value === 'object' && value !== null) {
+    // The objects of a program were not parsed by the checker, and may be anything, even cyclic.
+    const isParsed = raw.locate !== undefined;
+    if (isParsed ? depth >= MAX_DEPTH : depth >= 3 || !Array.isArray(value)) return;
+    for (const item of Array.isArray(value) ? value : Object.values(value))
+      refuseRounded(raw, field, item, depth + 1);
+  }
   if (!Number.isInteger(value) || Number.isSafeInteger(value)) return;
   const expected = `integers in "${field}" within ±(2^53 - 1); write larger ones as strings`;
   throw problem(raw, 'INVALID_VALUE', expected, show(value), field);
@@ -129,11 +142,34 @@ export function readIndex(fields: Record<string, unknown>, raw: RawEvent, positi
   throw problem(raw, 'INVALID_EVENT', '"index" to be a non-negative integer', show(index), 'index');
 }
 
-export function readTime(fields: Record<string, unknown>, raw: RawEvent): number | undefined {
-  const { time } = fields;
-  if (time === undefined || time === null || time === -1) return undefined;
-  if (typeof time === 'number' && Number.isFinite(time)) return time;
-  throw problem(raw, 'INVALID_EVENT', '"time" to be a number of nanoseconds', show(time), 'time');
+/**
+ * Reads the times of one history. A number holds nanoseconds since 1970 only to the nearest 256, which could make
+ * events simultaneous that were not. If the first time is that large, all times therefore count from it.
+ */
+export class Clock {
+  #origin: bigint | undefined;
+
+  read(fields: Record<string, unknown>, raw: RawEvent): number | undefined {
+    const time = raw.exactTime ?? fields.time;
+    if (time === undefined || time === null || time === -1) return undefined;
+    if (typeof time === 'number' && Math.abs(time) <= Number.MAX_SAFE_INTEGER)
+      return time - Number((this.#origin ??= 0n));
+    // The EDN reader gives a large integer as a string of digits.
+    if (
+      !(typeof time === 'string'
+        ? /^-?\d{1,30}$/.test(time)
+        : Number.isFinite(time) || typeof time === 'bigint')
+    )
+      throw problem(raw, 'INVALID_EVENT', '"time" to be a number of nanoseconds', show(time), 'time');
+    const exact = BigInt(time as string | number | bigint);
+    this.#origin ??= Number.isSafeInteger(Number(exact)) ? 0n : exact;
+    return Number(exact - this.#origin);
+  }
+
+  /** Formats a result of {@link Clock.read} as the history has it. */
+  show(time: number): string {
+    return String(Number.isInteger(time) ? BigInt(time) + (this.#origin ?? 0n) : time);
+  }
 }
 
 function readProcess(fields: Record<string, unknown>, raw: RawEvent): number | 'nemesis' {

@@ -1,11 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { checkHistory } from '../check.ts';
+import { parseTransactions } from '../isolation/read/read-transactions.ts';
+import { builtInModels } from '../models/built-in.ts';
+import { mutex } from '../models/mutex/model.ts';
 import { kv } from '../models/register/kv.ts';
 import { register } from '../models/register/register.ts';
-import { readHistoryStream } from './bytes.ts';
 import type { HistoryEvent } from './event.ts';
 import { HISTORY_FORMATS } from './format.ts';
 import type { HistoryFormat } from './format.ts';
-import { HistoryReader, parseHistory } from './history.ts';
+import { HistoryReader, parseHistory, readHistoryStream } from './history.ts';
 import type { History } from './history.ts';
 import { HistoryTextError } from './place.ts';
 
@@ -71,7 +74,7 @@ function tell({ operations, failed, nemesis }: History<unknown, unknown>): strin
 
 describe("the logs of Porcupine's key-value labs", () => {
   it('use the empty string to mean that a key is absent', () => {
-    expect(tell(parseHistory(LABS, kv))).toEqual([
+    expect(tell(parseHistory(LABS, kv, { format: 'porcupine-kv' }))).toEqual([
       '0 did {"f":"write","key":"0","value":"a"} -> null',
       '1 did {"f":"append","key":"0","value":"b \\" }"} -> null',
       '0 did {"f":"read","key":"1"} -> null',
@@ -84,7 +87,7 @@ describe("the logs of Porcupine's key-value labs", () => {
 {:process 0, :type :ok, :f :put, :key "0", :value ""}
 {:process 0, :type :invoke, :f :append, :key "0", :value ""}
 {:process 0, :type :ok, :f :append, :key "0", :value ""}`;
-    expect(tell(parseHistory(text, kv))).toEqual([
+    expect(tell(parseHistory(text, kv, { format: 'porcupine-kv' }))).toEqual([
       '0 did {"f":"delete","key":"0"} -> null',
       '0 did? {"f":"read","key":"0"} -> undefined',
     ]);
@@ -93,7 +96,7 @@ describe("the logs of Porcupine's key-value labs", () => {
 
 describe("Jepsen's logs of etcd", () => {
   it('are read as operations, with a failed compare-and-set counted as refused', () => {
-    expect(tell(parseHistory(LOG, register))).toEqual([
+    expect(tell(parseHistory(LOG, register, { format: 'porcupine-etcd' }))).toEqual([
       '0 did {"f":"read","key":null} -> null',
       '1 did {"f":"cas","key":null,"expected":3,"value":4} -> false',
       '0 did? {"f":"write","key":null,"value":2} -> undefined',
@@ -111,7 +114,7 @@ describe("Jepsen's logs of etcd", () => {
     ['INFO  jepsen.util - 0 :start :read nil', 23, '"type" to be invoke, ok, fail or info', '"start"'],
     ['INFO  jepsen.util - 0 :invoke :frob nil', 31, '"f" to be one of read, get, write, put, cas', '"frob"'],
   ])('are refused with the column of the error: %s', (line, column, expected, found) => {
-    expect(() => parseHistory(`${LOG}${line}`, register)).toThrow(
+    expect(() => parseHistory(`${LOG}${line}`, register, { format: 'porcupine-etcd' })).toThrow(
       `line 13, column ${column}: expected ${expected}, found ${found}`,
     );
   });
@@ -274,8 +277,10 @@ describe('reading a history in any format', () => {
     'jepsen-log': JEPSEN_LOG,
   };
 
-  it.each(HISTORY_FORMATS)('detects the format %s, however the text is split into chunks', (format) => {
-    const model = format === 'porcupine-kv' ? kv : register;
+  const DETECTED = HISTORY_FORMATS.filter((format) => !format.startsWith('porcupine'));
+
+  it.each(DETECTED)('detects the format %s, however the text is split into chunks', (format) => {
+    const model = register;
     const whole = parseHistory(samples[format], model, { format });
     expect(tell(parseHistory(samples[format], model))).toEqual(tell(whole));
     for (const size of [1, 3, 40]) {
@@ -331,3 +336,107 @@ it('parseHistory extracts the key from an EDN value [key value], whatever the na
     ['x', 'a'],
   ]);
 });
+
+describe('a file that fits two formats', () => {
+  it.each([
+    [
+      LABS,
+      'line 6, column 51: expected --format edn or --format porcupine-kv (in a program, the option "format")',
+    ],
+    [LOG, 'line 5, column 23: expected --format jepsen-log or --format porcupine-etcd'],
+  ])('is refused at the first event whose meaning depends on the format', (text, message) => {
+    expect(() => parseHistory(text, text === LABS ? kv : register)).toThrow(message);
+  });
+
+  it("is read as Jepsen's if the user says so", () => {
+    expect(parseHistory(LABS, kv, { format: 'edn' }).operations.at(-1)?.output).toBe('');
+    expect(parseHistory(LOG, register, { format: 'jepsen-log' }).failed).toHaveLength(2);
+  });
+
+  it('is read without a question if both formats give it the same meaning', () => {
+    const labs = LABS.replace('""', '"x"');
+    expect(tell(parseHistory(labs, kv))).toEqual(tell(parseHistory(labs, kv, { format: 'porcupine-kv' })));
+    const log = LOG.replace(':fail\t:cas', ':ok\t:cas');
+    expect(parseHistory(log, register).operations).toEqual(
+      parseHistory(log, register, { format: 'porcupine-etcd' }).operations,
+    );
+  });
+
+  it('is not taken for a log because one of its values quotes a log', () => {
+    const text = '{"process":0,"type":"invoke","f":"write","value":"jepsen.util - 1 :invoke :read nil"}\n';
+    expect(parseHistory(text, register).format).toBe('jsonl');
+  });
+});
+
+describe("Jepsen's text files", () => {
+  it('may log their operations as jepsen.print', () => {
+    const log = JEPSEN_LOG.replaceAll('jepsen.util', 'jepsen.print');
+    expect(tell(parseHistory(log, register))).toEqual(tell(parseHistory(TXT, register)));
+  });
+
+  it('may have errors of several lines', () => {
+    const text = TXT.replace('(n1)', '(n1)\n  Detail: 7 rows\n\n\tat Client.invoke(Client.java:3)\n40001');
+    expect(tell(parseHistory(text, register))).toEqual(tell(parseHistory(TXT, register)));
+  });
+
+  it.each([
+    ['a line of text after an operation without an error', '0\t:invoke\t:read\tnil\nDetail'],
+    ['a malformed operation after an error', `${TXT}3\t:invoke`],
+    ['an operation of an unknown process after an error', `${TXT}:main\t:invoke\t:read\tnil`],
+  ])('are refused if they have %s', (_name, text) => {
+    expect(() => parseHistory(text, register)).toThrow(expect.objectContaining({ code: 'INVALID_LOG_LINE' }));
+  });
+});
+
+describe.each([
+  [
+    'EDN',
+    (process: number, type: string, f: string, value: unknown, time: bigint) =>
+      `{:process ${process} :type :${type} :f :${f} :value ${value === null ? 'nil' : JSON.stringify(value)} :time ${time}}`,
+  ],
+  [
+    'JSON',
+    (process: number, type: string, f: string, value: unknown, time: bigint) =>
+      `{"process":${process},"type":"${type}","f":"${f}","value":${JSON.stringify(value)},"time":${time}}`,
+  ],
+])('a history in %s', (_name, line) => {
+  const UNIX = 1_800_000_000_000_000_000n;
+
+  it('keeps the order of Unix times that are a nanosecond apart', () => {
+    const text = [
+      line(1, 'invoke', 'read', null, UNIX + 2n),
+      line(1, 'ok', 'read', null, UNIX + 3n),
+      line(0, 'invoke', 'write', 1, UNIX),
+      line(0, 'ok', 'write', 1, UNIX + 1n),
+    ].join('\n');
+    expect(checkHistory(parseHistory(text, register, { order: 'time' }), register).verdict).toBe('invalid');
+    expect(() => parseHistory(text, register)).toThrow(`at least ${UNIX + 3n}`);
+  });
+
+  it('may have transactions with Unix times', () => {
+    const text = ['invoke', 'ok'].map((type, i) =>
+      line(0, type, 'txn', [['w', 1, 1]], UNIX + BigInt(i) * 1_000_000n),
+    );
+    expect(parseTransactions(text.join('\n'), { model: 'rw-register' }).time?.(1)).toBe(1);
+  });
+
+  it.each([
+    ['counter', 'add'],
+    ['set', 'add'],
+    ['list-append', 'append'],
+  ])('may read nil from a %s only before the first %s', (name, f) => {
+    const model = builtInModels.get(name)!;
+    const read = [line(0, 'invoke', 'read', null, 0n), line(0, 'ok', 'read', null, 0n)];
+    const write = [line(0, 'invoke', f, 1, 0n), line(0, 'ok', f, 1, 0n)];
+    const verdict = (lines: string[]) => checkHistory(parseHistory(lines.join('\n'), model), model).verdict;
+    expect([verdict([...read, ...write]), verdict([...write, ...read])]).toEqual(['valid', 'invalid']);
+  });
+});
+
+it.each(['"owner":9007199254740993', '"value":{"id":[9007199254740993]}'])(
+  'JSON is refused if a number that matters would be rounded: %s',
+  (field) => {
+    const text = `{"process":0,"type":"invoke","f":"acquire",${field}}`;
+    expect(() => parseHistory(text, mutex)).toThrow('write larger ones as strings');
+  },
+);

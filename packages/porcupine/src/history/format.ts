@@ -2,11 +2,15 @@ import { cut } from './event.ts';
 import type { RawEvent } from './event.ts';
 import { jepsenParser } from './jepsen.ts';
 import { jepsenLogParser, jepsenTextParser } from './jepsen-text.ts';
-import { jsonParser } from './json.ts';
-import { jsonLinesParser } from './json-lines.ts';
+import { jsonLinesParser, jsonParser } from './json.ts';
 import type { TextParser } from './lines.ts';
 import { HistoryTextError, placeAfter } from './place.ts';
-import { porcupineEtcdParser, porcupineKvParser } from './porcupine-logs.ts';
+import {
+  porcupineEtcdParser,
+  porcupineKvParser,
+  refuseFailedCas,
+  watchForEmptyText,
+} from './porcupine-logs.ts';
 
 const PARSERS = {
   jsonl: jsonLinesParser,
@@ -17,6 +21,16 @@ const PARSERS = {
   'jepsen-txt': jepsenTextParser,
   'jepsen-log': jepsenLogParser,
 } as const;
+
+/**
+ * The parsers for a format that was detected. Porcupine's logs look like Jepsen's files but mean something else, so
+ * they are never detected. These parsers refuse the first event whose meaning depends on the difference.
+ */
+const DETECTED_PARSERS: typeof PARSERS = {
+  ...PARSERS,
+  edn: (emit, limit, isKeyless) => jepsenParser(emit, limit, isKeyless, watchForEmptyText()),
+  'jepsen-log': (emit, limit, isKeyless) => jepsenLogParser(emit, limit, isKeyless, refuseFailedCas),
+};
 
 /**
  * The format of a history:
@@ -40,8 +54,8 @@ export function historyParser(
   limit: number,
   isKeyless = false,
 ): TextParser & { readonly format?: HistoryFormat | undefined } {
-  const parserOf = (known: HistoryFormat): TextParser => PARSERS[known](emit, limit, isKeyless);
-  return format === undefined ? new GuessingParser(parserOf) : parserOf(format);
+  if (format !== undefined) return PARSERS[format](emit, limit, isKeyless);
+  return new GuessingParser((detected) => DETECTED_PARSERS[detected](emit, limit, isKeyless));
 }
 
 /** Buffers the text until there is enough to detect its format. */
@@ -87,20 +101,15 @@ function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined
   const text = head.slice(0, HEAD);
   const at = BLANKS.exec(text)?.[0].length ?? 0;
   const start = text.slice(at);
-  if (/\bjepsen\.util\s+-\s/.test(start)) return 'porcupine-etcd';
   if (/^\{\s*["}]/.test(start)) return guessJson(start, isEnough);
   if (/^\[\s*\{\s*["}]/.test(start)) return 'json';
-  if (/^(?:[[(]\s*)?(?:#[^\s#{[("]*\s*)*\{\s*[:;#,]/.test(start)) {
-    const first = /\{[^}]*\}/.exec(start)?.[0];
-    if (first === undefined && !isEnough) return undefined;
-    return isPorcupineKv(first ?? start) ? 'porcupine-kv' : 'edn';
-  }
+  if (/^(?:[[(]\s*)?(?:#[^\s#{[("]*\s*)*\{\s*[:;#,]/.test(start)) return 'edn';
   if (!isEnough) return undefined;
   // Even if such a text is malformed, its parser gives the most helpful error.
   if (/^(?:\{|"|$)/.test(start)) return 'jsonl';
   if (/^(?:[[(]\s*(?:[\])#;]|$)|#)/.test(start)) return 'edn';
   if (/^(?:\d+|:?nemesis)[ \t]+:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen-txt';
-  if (/\bjepsen\.util:\s/.test(start) || LOG_HEAD.test(start)) return 'jepsen-log';
+  if (/\bjepsen\.(?:util|print)(?::|\s+-)\s/.test(start) || LOG_HEAD.test(start)) return 'jepsen-log';
   throw new HistoryTextError(
     'UNKNOWN_FORMAT',
     placeAfter({ line: 1, column: 1 }, text, at),
@@ -120,8 +129,4 @@ function guessJson(start: string, isEnough: boolean): HistoryFormat | undefined 
   const end = start.indexOf('\n');
   if (end < 0) return isEnough ? 'jsonl' : undefined;
   return /[{[:,]\s*$/.test(start.slice(0, end)) ? 'json' : 'jsonl';
-}
-
-function isPorcupineKv(first: string): boolean {
-  return /:f\s+:(?:get|put|append)\b/.test(first) && /:key\s+"/.test(first) && !/:time\b/.test(first);
 }

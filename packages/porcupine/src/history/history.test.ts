@@ -100,7 +100,7 @@ describe('a malformed history', () => {
   const cases: readonly (readonly [name: string, code: string, text: string, expected: string])[] = [
     ['is empty', 'EMPTY_HISTORY', '', 'at least one event'],
     ['has only blank lines', 'EMPTY_HISTORY', '\n \n', 'at least one event'],
-    ['is not JSON', 'INVALID_JSON', `${good}\n{"process":`, 'a JSON value'],
+    ['is not JSON', 'INVALID_JSON', `${good}\n{"process":`, 'an event in JSON'],
     ['is an array', 'INVALID_EVENT', `${good}\n[1]`, 'an event (a JSON object)'],
     [
       'has a bad index',
@@ -280,21 +280,16 @@ describe('a malformed history', () => {
   });
 
   it.each([
-    ['{"process":1,"type":"invoke","f":"get","key":"k"', 49, '"," or "}"', 'the end of the line'],
-    ['{"process":1,"type":"invoke",}', 30, 'the name of a field in quotes', '}'],
-    ['{"process":1 "type":"invoke"}', 14, '"," or "}"', '"type":"invoke"}'],
-    ['{"process" 1}', 12, '":" after the name of a field', '1}'],
-    ['{"f":"a\\x"}', 8, 'a valid JSON escape sequence', '\\x"}'],
-    ['{"f":"get', 10, 'a closing quote', 'the end of the line'],
-    ['{"value":[1,]}', 13, 'a JSON value', ']}'],
-    ['{"value":[1 2]}', 13, '"," or "]"', '2]}'],
-    ['{"process":01}', 13, '"," or "}"', '1}'],
-    ['{"process":1} {}', 15, 'the end of the line after one JSON object', '{}'],
-    [`{"a":${'['.repeat(300)}`, 205, 'values nested at most 200 deep', `${'['.repeat(77)}...`],
-  ])('is reported at the column where the JSON becomes invalid: %s', (text, column, expected, found) => {
+    ['{"process":1', 13],
+    ['{"value":[1 2]}', 13],
+    ['{"process":1} {}', 15],
+  ])('is reported with the line, and the message of JSON.parse: %s', (text, column) => {
     const error = catchError(() => parseHistory(`${good}\n${text}`, kv));
-    expect(error).toMatchObject({ code: 'INVALID_JSON', line: 3, column, expected });
-    expect(error.message).toContain(`found ${found}`);
+    expect(error).toMatchObject({ code: 'INVALID_JSON', line: 3, column });
+    const [message] = (error.cause as SyntaxError).message.split(/(?: in JSON)? at position/);
+    expect(error.message).toBe(
+      `line 3, column ${column}: expected an event in JSON, found a syntax error: ${message}`,
+    );
   });
 
   it.each<[string, object, string]>([

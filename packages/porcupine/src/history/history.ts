@@ -1,4 +1,5 @@
 import type { Operation } from '../operation.ts';
+import { decodeText } from './encoding.ts';
 import type { HistoryEvent, RawEvent } from './event.ts';
 import { EventReader } from './event-reader.ts';
 import type { TextOptions } from './event-reader.ts';
@@ -63,6 +64,22 @@ export function parseHistory<I, O>(
 ): History<I, O> {
   const reader = new HistoryReader(codec, options);
   reader.write(text);
+  return reader.end();
+}
+
+/**
+ * Reads a history from a stream of bytes, such as a file, a response or standard input. The bytes may be compressed
+ * with gzip. At most one event of the text is held in memory.
+ *
+ * @throws {HistoryTextError} naming the line, the column and what was expected there.
+ */
+export async function readHistoryStream<I, O>(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  codec: HistoryCodec<I, O>,
+  options: ReadOptions = {},
+): Promise<History<I, O>> {
+  const reader = new HistoryReader(codec, options);
+  for await (const text of decodeText(chunks, options.encoding)) reader.write(text);
   return reader.end();
 }
 

@@ -8,13 +8,15 @@ import { LineSplitter } from './lines.ts';
 import type { TextParser } from './lines.ts';
 import { HistoryTextError } from './place.ts';
 
-/** The prefix of an operation in `jepsen.log`. */
-const LOGGED = /\bjepsen\.util:\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
+/** The prefix of an operation in `jepsen.log`. The logger and the separator depend on the release of Jepsen. */
+const LOGGED = /\bjepsen\.(?:util|print)(?::|\s+-)\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
 const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
+/** A line that is meant as an operation, even if it is malformed. */
+const LIKE_OPERATION = /^\s*(?:\d+|:?nemesis)\s+:\w|^\S*\s*:(?:invoke|ok|fail|info)\s+:/;
 
 /**
  * Parses Jepsen's `history.txt`, whose lines look like `0 :invoke :write 1`. The fields are separated by tabs, and an
- * error may follow as the last field.
+ * error may follow as the last field. Jepsen prints an error without escapes, so it may continue on the next lines.
  */
 export function jepsenTextParser(
   emit: (event: RawEvent) => void,
@@ -22,24 +24,38 @@ export function jepsenTextParser(
   isKeyless = false,
 ): TextParser {
   const independent = new IndependentKeys({ expected: EXPECTED, isKeyless });
+  let last = '';
   return new LineSplitter((text, line) => {
-    if (text.trim() !== '') emit(readLine(text, line, 0, independent));
+    if (text.trim() === '' || (!LIKE_OPERATION.test(text) && hasError(last))) return;
+    last = text;
+    emit(readLine(text, line, 0, independent));
   }, limit);
+}
+
+/** Whether the line of an operation has a field after its value. */
+function hasError(text: string): boolean {
+  OPERATION.lastIndex = 0;
+  return OPERATION.test(text) && text.includes('\t', OPERATION.lastIndex);
 }
 
 /**
  * Parses `jepsen.log`, which has the same operations as `history.txt` among other log messages. The other messages are
  * skipped.
+ *
+ * @param inspect sees the line of each operation, and may refuse it.
  */
 export function jepsenLogParser(
   emit: (event: RawEvent) => void,
   limit: number,
   isKeyless = false,
+  inspect?: (text: string, line: number) => void,
 ): TextParser {
   const independent = new IndependentKeys({ expected: EXPECTED, isKeyless });
   return new LineSplitter((text, line) => {
     LOGGED.lastIndex = 0;
-    if (LOGGED.test(text)) emit(readLine(text, line, LOGGED.lastIndex, independent));
+    if (!LOGGED.test(text)) return;
+    inspect?.(text, line);
+    emit(readLine(text, line, LOGGED.lastIndex, independent));
   }, limit);
 }
 

@@ -17,11 +17,19 @@ export type RawFields = Record<string, unknown>;
  * - A key is either in `:key`, or in the value as `:value [key value]`, as in Jepsen's independent workloads. The first
  * invocation determines whether values contain keys.
  * - `:fail` means that the operation did not happen. A compare-and-set that is `:ok` has succeeded.
+ *
+ * @param inspect sees each event before its key is extracted, and may refuse it.
  */
-export function jepsenParser(emit: (event: RawEvent) => void, limit: number, isKeyless = false): TextParser {
+export function jepsenParser(
+  emit: (event: RawEvent) => void,
+  limit: number,
+  isKeyless = false,
+  inspect?: (event: RawFields, raw: Pick<RawEvent, 'line' | 'locate'>) => void,
+): TextParser {
   const independent = new IndependentKeys({ expected: ':value to be [key value]', isKeyless });
   return ednParser(emit, limit, (fields, raw) => {
     const event = toFields(fields);
+    inspect?.(event, raw);
     return toOperation(event, independent, raw);
   });
 }

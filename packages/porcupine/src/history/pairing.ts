@@ -1,7 +1,7 @@
 import type { Operation } from '../operation.ts';
 import { ClockOrder } from './clock-order.ts';
 import type { EventOrder } from './clock-order.ts';
-import { problem, readEvent, show } from './event.ts';
+import { Clock, problem, readEvent, show } from './event.ts';
 import type { EventType, HistoryEvent, RawEvent } from './event.ts';
 import { IndependentKeys } from './independent.ts';
 import type { HistoryCodec } from './history.ts';
@@ -41,7 +41,8 @@ export class Pairing<I, O> {
   readonly #codec: HistoryCodec<I, O>;
   readonly #options: PairingOptions;
   readonly #independent: IndependentKeys | undefined;
-  readonly #clock = new ClockOrder();
+  readonly #clock = new Clock();
+  readonly #order = new ClockOrder(this.#clock);
   readonly #open = new Map<number, Open<I, O>>();
   #position = 0;
   #lastIndex = -1;
@@ -69,8 +70,8 @@ export class Pairing<I, O> {
 
   #read(raw: RawEvent): HistoryEvent {
     const position = this.#position++;
-    const read = readEvent(raw, Math.max(position, this.#lastIndex + 1));
-    const event = this.#options.order === 'time' ? { ...read, index: this.#clock.pointOf(read) } : read;
+    const read = readEvent(raw, Math.max(position, this.#lastIndex + 1), this.#clock);
+    const event = this.#options.order === 'time' ? { ...read, index: this.#order.pointOf(read) } : read;
     if (this.#options.order !== 'time') this.#follow(event);
     if (this.#independent === undefined) return event;
     const fields = this.#independent.separate(event.fields, raw);
@@ -84,7 +85,7 @@ export class Pairing<I, O> {
     }
     this.#lastIndex = index;
     if (time !== undefined && process !== 'nemesis' && this.#options.order === undefined)
-      this.#clock.follow(event, time, process);
+      this.#order.follow(event, time, process);
   }
 
   #invoke(process: number, invocation: HistoryEvent): GrowingOperation<I, O> {

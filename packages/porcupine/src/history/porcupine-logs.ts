@@ -1,6 +1,6 @@
 import { readEdnValue } from './edn-read.ts';
 import type { Edn } from './edn-read.ts';
-import { cut } from './event.ts';
+import { cut, problem } from './event.ts';
 import type { RawEvent } from './event.ts';
 import { ednParser, toFields } from './jepsen.ts';
 import type { RawFields } from './jepsen.ts';
@@ -28,6 +28,38 @@ function emptyText(event: RawFields): void {
   // An append of the empty string changes nothing and reveals nothing, so it becomes a read with an unknown result.
   event['f'] = 'get';
   if (event['type'] === 'ok') event['type'] = 'info';
+}
+
+/**
+ * Returns a function that refuses an empty string in EDN that begins like one of these logs: with a `get`, `put` or
+ * `append` that has a string as its key, and no time.
+ */
+export function watchForEmptyText(): (event: RawFields, raw: Pick<RawEvent, 'line' | 'locate'>) => void {
+  let isAmbiguous: boolean | undefined;
+  return ({ process, type, f, key, value, time }, raw) => {
+    if (process === 'nemesis') return;
+    isAmbiguous ??=
+      (f === 'get' || f === 'put' || f === 'append') && typeof key === 'string' && time === undefined;
+    if (!isAmbiguous || value !== '' || type !== (f === 'get' ? 'ok' : 'invoke')) return;
+    const found = `"", which is a value in the format edn, but a missing key in the format porcupine-kv`;
+    throw problem(raw, 'UNKNOWN_FORMAT', askForFormat('edn', 'porcupine-kv'), found, 'value');
+  };
+}
+
+const FAILED_CAS = /(?<=\bjepsen\.util\s+-\s+\d+\s+):fail\s+:cas\s+\[[^\]]*\]\s*$/;
+
+/** Refuses a line of a log that {@link porcupineEtcdParser} would read differently from Jepsen. */
+export function refuseFailedCas(text: string, line: number): void {
+  const at = text.includes(':fail') ? text.search(FAILED_CAS) : -1;
+  if (at < 0) return;
+  const expected = askForFormat('jepsen-log', 'porcupine-etcd');
+  const found =
+    'a failed cas, which did not happen in the format jepsen-log, but found another value in the format porcupine-etcd';
+  throw new HistoryTextError('UNKNOWN_FORMAT', { line, column: at + 1 }, expected, found);
+}
+
+function askForFormat(one: string, other: string): string {
+  return `--format ${one} or --format ${other} (in a program, the option "format"), because the file fits both`;
 }
 
 const LOG_LINE = /\bjepsen\.util\s+-\s+/g;

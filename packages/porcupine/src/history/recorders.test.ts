@@ -46,7 +46,7 @@ describe('JSON as recorders write it', () => {
       '[{"process":1,\n"type":1}]',
       'line 2, column 8: expected "type" to be invoke, ok, fail or info, found 1',
     ],
-    ['[{"process":1,\n"type" 1}]', 'line 2, column 8: expected ":" after the name of a field, found 1}'],
+    ['[{"process":1,\n"type" 1}]', 'line 2, column 8: expected an event in JSON, found a syntax error'],
     ['[{"process":1},\n7]', 'line 1, column 2: expected "type" to be'],
     ['[\n7]', 'line 1, column 1: expected a history'],
     [`[\n${JSON.stringify(EVENTS[0])},\n7]`, 'line 3, column 1: expected a JSON object for each event'],

@@ -37,9 +37,10 @@ export function readFound(event: HistoryEvent): Value | null {
   throw problem(event, 'INVALID_VALUE', 'the "value" read: a string, a number or null', show(value));
 }
 
-/** Reads the list of values that an operation found. */
+/** Reads the list of values that an operation found. A missing key, which is read as `null`, has no values. */
 export function readList(event: HistoryEvent): readonly Value[] {
   const { value } = event.fields;
+  if (value === null) return [];
   if (Array.isArray(value) && value.every(isValue)) return value;
   throw problem(event, 'INVALID_VALUE', 'the "value" read: an array of strings and numbers', show(value));
 }

@@ -178,7 +178,7 @@ describe('built-in models refuse a malformed event', () => {
   const cases: readonly (readonly [string, object, object, string, string])[] = [
     ['counter', { f: 'add' }, {}, 'INVALID_VALUE', '"value" of a add to be a whole number'],
     ['counter', { f: 'add', value: 1.5 }, {}, 'INVALID_VALUE', '"value" of a add to be a whole number'],
-    ['counter', { f: 'read' }, { value: '1' }, 'INVALID_VALUE', 'the "value" read: a whole number'],
+    ['counter', { f: 'read' }, { value: '1' }, 'INVALID_VALUE', 'the "value" read: a whole number or null'],
     [
       'counter',
       { f: 'write' },

@@ -28,7 +28,7 @@ const READINGS: Readonly<Record<string, Readonly<Record<string, Reading>>>> = {
   },
   'pn-counter': {
     add: { input: (value) => ({ value: wholeNumber(value) }) },
-    read: { output: (value) => wholeNumber(value) },
+    read: { output: (value) => wholeNumber(value ?? 0) },
   },
   kafka: {
     send: {

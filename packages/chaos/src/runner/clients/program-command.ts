@@ -37,7 +37,7 @@ export function programCommand(
   const path = resolve(program);
   if (!isFile(path)) return refuse('is neither a file nor a program on the PATH');
   const head = readHead(path);
-  const shebang = /^\uFEFF?#![ \t]*(\S+)[ \t]*(.*)/.exec(head);
+  const shebang = /^#![ \t]*(\S+)[ \t]*(.*)/.exec(head);
   const known = INTERPRETERS[extname(path)];
   if (shebang === null && known === undefined)
     return isExecutable(path) ? [path, ...args] : refuse(`is not executable; run chmod +x ${program}`);
@@ -81,7 +81,8 @@ function readHead(path: string): string {
   try {
     file = openSync(path, 'r');
     const head = Buffer.alloc(256);
-    return head.toString('utf8', 0, readSync(file, head)).split(/\r?\n/)[0] ?? '';
+    // The program may be binary, so invalid bytes are no error here. The decoder drops a byte order mark.
+    return new TextDecoder().decode(head.subarray(0, readSync(file, head))).split(/\r?\n/)[0] ?? '';
   } catch {
     return '';
   } finally {

@@ -18,8 +18,8 @@ function failure(text: string): HistoryFormatError {
 }
 
 describe('parseHistory', () => {
-  it('reads events, and ignores empty lines and a byte order mark', () => {
-    expect(parseHistory(`\uFEFF${lines(invoke, '', ok, '')}`)).toHaveLength(2);
+  it('reads events, and ignores empty lines', () => {
+    expect(parseHistory(lines(invoke, '', ok, ''))).toHaveLength(2);
   });
 
   it('fills in the fields that other tools leave out: index, time, and the key of a completion', () => {

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
-
 import { ChaosError, HistoryFormatError, messageOf } from '../../errors.ts';
+import { readTextFile } from '../../util/read-text-file.ts';
 import type { HistoryEvent, OperationEvent } from './event.ts';
 import { readShape, show, type RawNemesisEvent, type RawOperationEvent } from './schema.ts';
 
@@ -17,7 +16,7 @@ export async function readHistoryFile(path: string): Promise<HistoryEvent[]> {
 
 async function readText(path: string): Promise<string> {
   try {
-    return await readFile(path, 'utf8');
+    return await readTextFile(path);
   } catch (cause) {
     const reason = messageOf(cause);
     throw new ChaosError('unreadable_file', `cannot read the history ${path}: ${reason}`, { cause });
@@ -35,8 +34,8 @@ export function parseHistory(text: string): HistoryEvent[] {
 
 export function* jsonLines(lines: Iterable<string>): Generator<Numbered> {
   let line = 0;
-  for (const text of lines) {
-    const content = ++line === 1 ? text.replace(/^\uFEFF/, '') : text;
+  for (const content of lines) {
+    line++;
     if (content.trim() === '') continue;
     try {
       yield { line, value: JSON.parse(content) as unknown };

@@ -1,4 +1,4 @@
-import { problem, readEvent, readIndex, readTime, show } from '../../history/event.ts';
+import { Clock, problem, readEvent, readIndex, show } from '../../history/event.ts';
 import type { HistoryEvent, RawEvent } from '../../history/event.ts';
 import type { History } from '../../history/history.ts';
 import { Times } from '../../history/times.ts';
@@ -12,6 +12,7 @@ export type Process = number | string | undefined;
  */
 export class EventPairing<Open extends { readonly call: number }> {
   readonly #nemesis: HistoryEvent[] = [];
+  readonly #clock = new Clock();
   readonly #times = new Times();
   /** The open invocation of each process. A closed entry is set to `undefined`, since deleting it would be slow. */
   readonly #open = new Map<number | string, Open | undefined>();
@@ -22,10 +23,10 @@ export class EventPairing<Open extends { readonly call: number }> {
   number(fields: Fields, raw: RawEvent): number | undefined {
     const index = Math.max(readIndex(fields, raw, 0), this.#index + 1);
     this.#index = index;
-    this.#times.add(index, readTime(fields, raw));
+    this.#times.add(index, this.#clock.read(fields, raw));
     if (fields['process'] !== 'nemesis') return index;
     this.#nemesis.push(
-      readEvent({ ...raw, value: { ...fields, f: fields['f'] ?? 'nemesis', index } }, index),
+      readEvent({ ...raw, value: { ...fields, f: fields['f'] ?? 'nemesis', index } }, index, this.#clock),
     );
     return undefined;
   }

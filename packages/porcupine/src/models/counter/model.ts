@@ -38,8 +38,10 @@ export const counter: Model<number, CounterInput, CounterOutput> & HistoryCodec<
     readOutput(input, completion) {
       if (input.f === 'add') return null;
       const { value } = completion.fields;
+      // A store has no key for a counter until something is added to it.
+      if (value === null) return 0;
       if (Number.isSafeInteger(value)) return value as number;
-      throw problem(completion, 'INVALID_VALUE', 'the "value" read: a whole number', show(value));
+      throw problem(completion, 'INVALID_VALUE', 'the "value" read: a whole number or null', show(value));
     },
   };
 

@@ -44,11 +44,6 @@ export const listAppend: Model<Chain | null, ListInput, ListOutput> & HistoryCod
     const key = readKey(invocation);
     return f === 'read' ? { f, key } : { f, key, value: readValue(invocation) };
   },
-  readOutput(input, completion) {
-    if (input.f === 'append') return null;
-    const event = oneOperation(completion);
-    // In a transaction, a read returns nil if nothing has been appended to the key yet.
-    return event !== completion && event.fields.value === null ? [] : readList(event);
-  },
+  readOutput: (input, completion) => (input.f === 'append' ? null : readList(oneOperation(completion))),
   separatesKeys: true,
 };

@@ -24,7 +24,7 @@ it.each([
   ).toBe(expected);
 });
 
-it('planBuilds builds a base image before the image that uses it', () => {
+it('planBuilds builds a base image before the image that uses it', async () => {
   const scratch = mkdtempSync(join(tmpdir(), 'seaworthy-builds-'));
   onTestFinished(() => rmSync(scratch, { recursive: true }));
   const services: ComposeModel['services'] = {
@@ -37,7 +37,7 @@ it('planBuilds builds a base image before the image that uses it', () => {
     },
   };
   expect(
-    planBuilds({ services }, { project: 'shop', scratch, onCaveat: () => expect.unreachable() }),
+    await planBuilds({ services }, { project: 'shop', scratch, onCaveat: () => expect.unreachable() }),
   ).toEqual([['common', 'db'], ['api']]);
   expect(readFileSync(services['api']?.build?.dockerfile ?? '', 'utf8')).toBe(
     `FROM ${services['common']?.image}`,

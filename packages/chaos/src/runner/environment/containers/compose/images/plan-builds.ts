@@ -1,10 +1,11 @@
 // A run builds its images under names of its own, so that the user's tags stay as they are. Every reference to such an
 // image must be renamed too. Otherwise it would resolve to the image that the user built earlier, from older sources.
 import { createHash } from 'node:crypto';
-import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 
 import { ChaosError } from '../../../../../errors.ts';
+import { readTextFileIfAny } from '../../../../../util/read-text-file.ts';
 import type { Caveat } from '../../../environment.ts';
 import {
   escapeDollars,
@@ -29,7 +30,7 @@ export interface BuildOptions {
  * Renames the built images in the model. Returns one service for each image, grouped into rounds. The builds of a round
  * need only images from earlier rounds.
  */
-export function planBuilds({ services }: ComposeModel, options: BuildOptions): string[][] {
+export async function planBuilds({ services }: ComposeModel, options: BuildOptions): Promise<string[][]> {
   const { builders, names } = nameBuilds(services, options.project);
   const rename: Rename = (image) => names.get(fullName(image));
   for (const service of Object.values(services)) {
@@ -43,7 +44,7 @@ export function planBuilds({ services }: ComposeModel, options: BuildOptions): s
   for (const [own, name] of builders) {
     const needed: string[] = [];
     needs.set(name, needed);
-    const isRead = redirect(
+    const isRead = await redirect(
       services[name]?.build ?? {},
       join(options.scratch, `${name}.Dockerfile`),
       (image) => {
@@ -92,7 +93,7 @@ function fullName(image: string): string {
  * Makes a build use the renamed images. If its Dockerfile has to change, the changed version is written to `copy`.
  * Returns whether the Dockerfile could be read.
  */
-function redirect(build: Build, copy: string, rename: Rename): boolean {
+async function redirect(build: Build, copy: string, rename: Rename): Promise<boolean> {
   const {
     context = '.',
     dockerfile = 'Dockerfile',
@@ -103,8 +104,8 @@ function redirect(build: Build, copy: string, rename: Rename): boolean {
   for (const [name, source] of Object.entries(contexts))
     contexts[name] = source.replace(/(?<=^docker-image:\/\/).*/, (image) => rename(image) ?? image);
   const path = resolve(unescapeDollars(context), unescapeDollars(dockerfile));
-  if (inline === undefined && !existsSync(path)) return false;
-  const text = inline === undefined ? readFileSync(path, 'utf8') : unescapeDollars(inline);
+  const text = inline === undefined ? await readTextFileIfAny(path) : unescapeDollars(inline);
+  if (text === undefined) return false;
   const changed = renameImages(text, args, (image) => (image in contexts ? undefined : rename(image)));
   if (changed === text) return true;
   writeFileSync(copy, changed);

@@ -39,7 +39,7 @@ export async function prepareImages(
   options: ImageOptions,
 ): Promise<Map<string, ImageConfig>> {
   const built = new Set<string>();
-  for (const names of planBuilds(model, options)) {
+  for (const names of await planBuilds(model, options)) {
     const images = names.map((name) => model.services[name]?.image ?? '');
     await build(names, images, options);
     for (const image of images) built.add(image);

@@ -27,7 +27,7 @@ export function renameImages(
       );
   const renamed = (word: string): string =>
     (stages.includes(expand(word).toLowerCase()) ? undefined : rename(expand(word))) ?? word;
-  return dockerfile.replace(/^\uFEFF/, '').replaceAll(INSTRUCTION, (instruction) => {
+  return dockerfile.replaceAll(INSTRUCTION, (instruction) => {
     const line = instruction.replaceAll(/\\[ \t]*\r?\n/g, '');
     // Only the arguments before the first stage apply to FROM.
     const declared = stages.length === 0 ? (ARGUMENT.exec(line)?.[1] ?? '') : '';

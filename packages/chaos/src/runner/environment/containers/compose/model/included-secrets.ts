@@ -3,11 +3,12 @@
 //
 // The runner therefore asks Compose for the value, using generated files that include each other with the same settings
 // as the user's files. It then passes the value on in a variable with a new name.
-import { readFile, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
 import { parse } from 'yaml';
 
+import { readTextFileIfAny } from '../../../../../util/read-text-file.ts';
 import type { ComposeCli } from './compose-cli.ts';
 import { escapeDollars, unescapeDollars, type ComposeModel } from './compose-model.ts';
 
@@ -77,7 +78,7 @@ export async function resolveIncludedSecrets(
 
 /** Empty for a file that is not on this computer, such as one in a Git repository. */
 async function readWritten(file: string): Promise<Written> {
-  const text = await readFile(file, 'utf8').catch(() => '');
+  const text = (await readTextFileIfAny(file)) ?? '';
   return (parse(text, { merge: true, logLevel: 'silent', maxAliasCount: -1 }) as Written | null) ?? {};
 }
 

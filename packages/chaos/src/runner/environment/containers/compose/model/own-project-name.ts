@@ -1,6 +1,6 @@
-import { readFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 
+import { readTextFileIfAny } from '../../../../../util/read-text-file.ts';
 import type { ComposeCli } from './compose-cli.ts';
 
 /**
@@ -10,11 +10,12 @@ import type { ComposeCli } from './compose-cli.ts';
 export async function ownProjectName(files: readonly string[], cli: ComposeCli | undefined): Promise<string> {
   const folder = dirname(resolve(files[0] ?? ''));
   const printed = await cli?.run([...files.flatMap((file) => ['--file', file]), 'config']).catch(() => '');
-  const variables = await readFile(join(folder, '.env'), 'utf8').catch(() => '');
   const name =
     /^name: (.+)/m.exec(printed ?? '')?.[1] ??
     process.env['COMPOSE_PROJECT_NAME'] ??
-    /^(?:export )?COMPOSE_PROJECT_NAME=(\S+)/m.exec(variables)?.[1] ??
+    /^(?:export )?COMPOSE_PROJECT_NAME=(\S+)/m.exec(
+      (await readTextFileIfAny(join(folder, '.env'))) ?? '',
+    )?.[1] ??
     basename(folder);
   return name.toLowerCase().replaceAll(/[^\w-]/g, '');
 }

@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises';
-
 import { parseDocument, visit } from 'yaml';
 
 import { ChaosError, messageOf } from '../../../../../errors.ts';
+import { readTextFile } from '../../../../../util/read-text-file.ts';
 import type { ComposeCli } from './compose-cli.ts';
 import { dependenciesOf, type ComposeModel, type Service } from './compose-model.ts';
 
@@ -19,7 +18,7 @@ export async function readModel(
   nodes: readonly string[],
 ): Promise<ComposeModel> {
   for (const file of files) {
-    await readFile(file).catch((cause: unknown) => {
+    await readTextFile(file).catch((cause: unknown) => {
       const text = `the compose file ${file} cannot be read: ${messageOf(cause)}`;
       throw new ChaosError('unreadable_file', text, { cause });
     });
