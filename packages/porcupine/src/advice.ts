@@ -37,18 +37,6 @@ export interface AdviceOptions {
 }
 
 /**
- * Adjusts a result for a command: a valid verdict becomes unknown if no operation succeeded. Such a history is
- * linearizable whatever the system does, so exit code 0 would let a broken test pass.
- *
- * @internal
- */
-export function requireSuccess<I, O>(result: CheckResult<I, O>): CheckResult<I, O> {
-  const { verdict, stats } = result;
-  if (verdict !== 'valid' || stats.operations > stats.optional) return result;
-  return { ...result, verdict: 'unknown', reason: 'no-success' };
-}
-
-/**
  * Hints that may change the verdict: flags for what the history does not specify, and remedies for a check that ran out
  * of time or memory.
  *

@@ -1,6 +1,7 @@
 import { ILLEGAL } from './model.ts';
 import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
+import type { CheckResult, Verdict } from './result.ts';
 
 /**
  * Tries every order of the operations, and every subset of the optional operations, for one key after another. This is
@@ -93,4 +94,12 @@ function toEffects<S, I, O>(
     const to = (state: S) => milestones.filter((milestone) => abstraction.mayGrow(state, milestone));
     return [{ operation, to }];
   });
+}
+
+/** Whether a result says that its history is linearizable, as every history without a success is. */
+export function linearizabilityOf({
+  verdict,
+  reason,
+}: Pick<CheckResult<unknown, unknown>, 'verdict' | 'reason'>): Verdict {
+  return reason === 'no-success' ? 'valid' : verdict;
 }

@@ -1,4 +1,4 @@
-import { adviseOn, requireSuccess } from './advice.ts';
+import { adviseOn } from './advice.ts';
 import { readHistoryStream } from './history/history.ts';
 import type { History, ReadOptions } from './history/history.ts';
 import type { BuiltInModel } from './models/built-in.ts';
@@ -56,7 +56,7 @@ export async function runCheckCommand(
   }).catch(reportFullHeap);
   if (history === undefined || 'verdict' in history) return history;
   if ('table' in history) return reportIsolation(history, 'strict-serializable', options);
-  const result = requireSuccess(await options.check(history));
+  const result = await options.check(history);
   if (picture !== undefined) {
     const { time } = history;
     const { title } = picture;

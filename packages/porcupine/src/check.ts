@@ -1,10 +1,9 @@
-import { conclude, findReason } from './conclusion.ts';
+import { conclude } from './conclusion.ts';
 import { explain } from './explain/explain.ts';
+import { expectResults, Guard } from './guard/guard.ts';
 import type { History } from './history/history.ts';
 import { partitionBy } from './model.ts';
 import type { Model, Partition } from './model.ts';
-import { findMutation } from './mutation/find-mutation.ts';
-import { reportWithWarning } from './mutation/report-with-warning.ts';
 import { isOptional } from './operation.ts';
 import type { Operation } from './operation.ts';
 import { settle, validateOperations } from './options.ts';
@@ -22,12 +21,12 @@ const SLICE = 15;
  * Decides whether a history is linearizable: whether each operation can take effect at one point between its call and
  * its return, so that the results are those of the model running one operation at a time.
  *
- * The verdict is `unknown` if a limit was reached first. The check never throws because a history is too large. It is
+ * The verdict is `unknown` if a limit was reached first, or if no operation succeeded. The check never throws because a history is too large. It is
  * synchronous, so it notices an aborted `signal` only if the signal was aborted beforehand or from `onProgress`. See
  * {@link checkAsync} for an alternative.
  *
  * @throws {ArgumentError} if the operations or options are invalid.
- * @throws {ModelError} if a function of the model throws.
+ * @throws {ModelError} if a function of the model throws or breaks the rules for models.
  */
 export function check<S, I, O>(
   operations: readonly Operation<I, O>[],
@@ -72,6 +71,7 @@ function begin<S, I, O>(
 ): Generator<void, CheckResult<I, O>> {
   const settings = settle(options, operations.length);
   validateOperations(operations);
+  expectResults(model, operations);
   return work(operations, model, settings);
 }
 
@@ -82,16 +82,17 @@ function* work<S, I, O>(
 ): Generator<void, CheckResult<I, O>> {
   const start = settings.now();
   const partitions = partitionBy(model, operations);
-  const { outcomes, peakBytes } = yield* decideAll(model, partitions, settings, start);
-  const results = yield* report(model, partitions, outcomes, settings, start);
-  const verdict = conclude(results);
+  const guard = new Guard(model);
+  guard.admit(operations.length);
+  const { outcomes, peakBytes } = yield* decideAll(guard.model, partitions, settings, start);
+  const results = yield* report(model, guard, partitions, outcomes, settings, start);
+  const optional = sum(operations, (operation) => (isOptional(operation) ? 1 : 0));
   return {
-    verdict,
-    ...(verdict === 'unknown' ? { reason: findReason(results) } : {}),
+    ...conclude(results, optional < operations.length),
     partitions: results,
     stats: {
       operations: operations.length,
-      optional: sum(operations, (operation) => (isOptional(operation) ? 1 : 0)),
+      optional,
       steps: sum(outcomes, ({ steps }) => steps),
       configurations: sum(outcomes, ({ configurations }) => configurations),
       peakBytes,
@@ -102,27 +103,26 @@ function* work<S, I, O>(
 
 function* report<S, I, O>(
   model: Model<S, I, O>,
+  guard: Guard<S, I, O>,
   partitions: readonly Partition<I, O>[],
   outcomes: readonly Outcome<I, O>[],
   settings: Settings<I, O>,
   start: number,
 ): Generator<void, PartitionResult<I, O>[]> {
+  for (const [i, { verdict, method, order }] of outcomes.entries())
+    if (verdict === 'valid' && method === 'search')
+      yield* guard.confirmValid(partitions[i]!.operations, order);
   const deadline = settings.now() + settings.explainTimeLimit;
-  // Most of the time is kept for the explanations themselves. A mutation usually shows in the first few steps.
+  // Most of the time is kept for the explanations themselves.
   const afterTenth = Number.isFinite(deadline) ? deadline - 0.9 * settings.explainTimeLimit : deadline;
   // If no explanation is wanted, the time limit must cover the whole call, including this step.
   const watchDeadline = settings.explain ? afterTenth : Math.min(afterTenth, start + settings.timeLimit);
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {
     const outcome = outcomes[i]!;
-    const warning =
-      outcome.verdict === 'invalid'
-        ? yield* findMutation(model, partition.operations, settings, watchDeadline)
-        : undefined;
-    const describe = () => reportOne(model, partition, outcome, settings, deadline);
-    results.push(
-      warning === undefined ? describe() : reportWithWarning(warning, partition, outcome, settings, describe),
-    );
+    if (outcome.verdict === 'invalid' && outcome.method === 'search')
+      yield* guard.confirmInvalid(partition.operations, settings, watchDeadline);
+    results.push(reportOne(model, partition, outcome, settings, deadline));
     if (outcome.verdict !== 'valid') yield;
   }
   return results;

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { dirname, relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createContext, runInContext } from 'node:vm';
 import { build } from 'esbuild';
@@ -27,18 +27,25 @@ function walk(entry: string): Map<string, string[]> {
 }
 
 describe('the core', () => {
-  it('imports no Node.js module and no other package', () => {
+  it('imports no Node.js module, and another package only to decode bytes', () => {
     const modules = walk(ENTRY);
     expect(modules.size).toBeGreaterThan(50);
-    for (const [file, outside] of modules) expect({ file, outside }).toEqual({ file, outside: [] });
+    const importers = [...modules].filter(([, outside]) => outside.length > 0);
+    expect(importers.map(([file, outside]) => [basename(file), outside])).toEqual([
+      ['encoding.ts', ['@exodus/bytes/encoding-browser.js']],
+    ]);
     const names = [...modules.keys()].map((file) => relative(dirname(ENTRY), file));
-    expect(names).toEqual(expect.arrayContaining(['check.ts', 'picture/render.ts', 'history/bytes.ts']));
+    expect(names).toEqual(expect.arrayContaining(['check.ts', 'picture/render.ts', 'history/history.ts']));
     expect(names.filter((name) => /^(?:cli|parallel)/.test(name))).toEqual([]);
   });
 
   it('is checked by an import scan that does detect the Node.js imports of the parallel checker', () => {
     const threads = walk(fileURLToPath(new URL('./parallel/index.ts', import.meta.url)));
-    expect([...threads.values()].flat().sort()).toEqual(['node:os', 'node:worker_threads']);
+    expect([...threads.values()].flat().sort()).toEqual([
+      '@exodus/bytes/encoding-browser.js',
+      'node:os',
+      'node:worker_threads',
+    ]);
   });
 
   it('runs in an environment without Node.js APIs', async () => {
@@ -64,7 +71,7 @@ describe('the core', () => {
       const text = '{:process 0, :type :invoke, :f :put, :key "k", :value "a"}\\n' +
         '{:process 0, :type :ok, :f :put, :key "k", :value "a"}\\n' +
         '{:process 1, :type :invoke, :f :get, :key "k", :value nil}\\n' +
-        '{:process 1, :type :ok, :f :get, :key "k", :value ""}\\n';
+        '{:process 1, :type :ok, :f :get, :key "k", :value nil}\\n';
       const history = parseHistory(text, kv);
       const result = checkHistory(history, kv);
       const bytes = Uint8Array.from(text, (char) => char.charCodeAt(0));
@@ -78,7 +85,7 @@ describe('the core', () => {
     })()`;
     const found: unknown = await (runInContext(script, context) as Promise<unknown>);
     expect(found).toEqual({
-      verdicts: ['invalid', 'invalid', 'valid'],
+      verdicts: ['invalid', 'invalid', 'unknown'],
       kind: 'lost-write',
       page: '<!doctype html>',
     });

@@ -18,11 +18,9 @@ describe('defineModel', () => {
     equal: (a, b) => a.join() === b.join(),
   });
 
-  it.each([
-    ['this release', async () => (vi.resetModules(), (await import('./model.ts')).ILLEGAL)],
-    ['release 0.1.0', () => Promise.resolve(Symbol('illegal'))],
-  ])('recognizes ILLEGAL from another copy of the package (%s)', async (_, load) => {
-    const illegal: unknown = await load();
+  it('recognizes ILLEGAL from another copy of the package', async () => {
+    vi.resetModules();
+    const illegal: unknown = (await import('./model.ts')).ILLEGAL;
     const model: Model<number, null, number> = {
       name: 'never',
       init: () => 0,
@@ -64,6 +62,8 @@ describe('defineModel', () => {
 
 describe('defineNondeterministicModel', () => {
   /** A bag, from which any element may be removed next. */
+  /** The output of a pop that took an item without saying which. */
+  const UNSEEN = -1;
   const bag = defineNondeterministicModel<string, Ask, number | null>({
     name: 'bag',
     init: () => [''],
@@ -72,7 +72,7 @@ describe('defineNondeterministicModel', () => {
       if (input !== 'pop') return [[...items, input.push].sort().join()];
       if (items.length === 0) return output === null || output === undefined ? [state] : [];
       return items
-        .filter((item) => output === undefined || item === output)
+        .filter((item) => output === undefined || output === UNSEEN || item === output)
         .map((item) => items.toSpliced(items.indexOf(item), 1).join());
     },
     describeState: (state) => `{${state}}`,
@@ -100,7 +100,7 @@ describe('defineNondeterministicModel', () => {
     const begin = [
       [{ push: 1 }, null],
       [{ push: 2 }, null],
-      ['pop', undefined],
+      ['pop', UNSEEN],
     ] as const;
     expect(run(...begin, ['pop', 1], ['pop', null]).verdict).toBe('valid');
     expect(run(...begin, ['pop', 2], ['pop', null]).verdict).toBe('valid');

@@ -1,3 +1,5 @@
+import { Mistake } from './errors.ts';
+import { expectNoPromise, expectState } from './guard/step-result.ts';
 import { ILLEGAL } from './model.ts';
 import { hashText } from './models/hash.ts';
 import type { Illegal, Model } from './model.ts';
@@ -65,11 +67,27 @@ export function defineNondeterministicModel<S, I, O>(
     for (const state of states) if (!has(distinct, state)) distinct.push(state);
     return distinct;
   };
+  const stepOne = (state: S, input: I, output: O | undefined): readonly S[] => {
+    const after = expectList(definition.step(state, input, output));
+    // A boolean beside the unchanged state of another type is no second state.
+    if (
+      after.length === 2 &&
+      typeof after[0] === 'boolean' &&
+      after[1] === state &&
+      typeof state !== 'boolean'
+    )
+      throw new Mistake('returned [ok, state]', LIST_RULE);
+    for (const next of after) {
+      if (next === ILLEGAL) throw new Mistake('returned ILLEGAL as a state', LIST_RULE);
+      expectState(next, state, input, definition.equal !== undefined);
+    }
+    return after;
+  };
   return {
     name,
-    init: () => collect(definition.init()),
+    init: () => collect(expectList(definition.init())),
     step(states, input, output): PossibleStates<S> | Illegal {
-      const after = collect(states.flatMap((state) => definition.step(state, input, output)));
+      const after = collect(states.flatMap((state) => stepOne(state, input, output)));
       return after.length === 0 ? ILLEGAL : after;
     },
     equal: (a, b) => a.length === b.length && a.every((state) => has(b, state)),
@@ -80,4 +98,15 @@ export function defineNondeterministicModel<S, I, O>(
     describeState: (states) =>
       states.map((state) => definition.describeState?.(state) ?? String(state)).join(' or '),
   };
+}
+
+const LIST_RULE =
+  'A nondeterministic model returns an array of states, which is empty if the output is impossible';
+
+/** @throws {Mistake} */
+function expectList<S>(states: readonly S[]): readonly S[] {
+  const found: unknown = states;
+  expectNoPromise(found);
+  if (Array.isArray(found)) return states;
+  throw new Mistake(found === undefined ? 'returned nothing' : 'returned no array', LIST_RULE);
 }

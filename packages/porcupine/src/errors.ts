@@ -63,7 +63,20 @@ export class ArgumentError extends PorcupineError {
   }
 }
 
-/** The error for a function of a model that threw. Either the model has a bug, or it cannot handle an operation. */
+/** What a function of a model did wrong, other than throwing. It reaches the user as a {@link ModelError}. */
+export class Mistake extends Error {
+  readonly advice: string;
+
+  constructor(deed: string, advice: string) {
+    super(deed);
+    this.advice = advice;
+  }
+}
+
+/**
+ * A function of a model threw, or broke the rules for models, for example by changing its state. Either the model has a
+ * bug, or it cannot handle an operation.
+ */
 export class ModelError extends PorcupineError {
   override readonly name = 'ModelError';
   /** The operation that the model was given, if there was one. */
@@ -71,9 +84,15 @@ export class ModelError extends PorcupineError {
 
   /** @param cause what the model threw. */
   constructor(model: string, method: string, cause: unknown, operation?: Operation<unknown, unknown>) {
-    const what = cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause);
+    const who = `the ${method} function of model ${model}`;
     const where = operation === undefined ? '' : ` on operation ${operation.id}`;
-    super('model_threw', `the ${method} function of model ${model} threw${where}: ${what}`, { cause });
+    const what = cause instanceof Error ? `${cause.name}: ${cause.message}` : String(cause);
+    const isMistake = cause instanceof Mistake;
+    super(
+      'model_threw',
+      isMistake ? `${who} ${cause.message}${where}. ${cause.advice}` : `${who} threw${where}: ${what}`,
+      isMistake ? {} : { cause },
+    );
     this.operation = operation;
   }
 }

@@ -19,7 +19,7 @@ export interface Partition<I, O> {
  * The sequential specification of an object: how it would behave if operations came one at a time.
  *
  * `S` is its state, `I` the input of an operation, and `O` the output. All functions must be pure, and must never
- * mutate a state.
+ * mutate a state. A state may be any value except `undefined` and a promise.
  */
 export interface Model<S, I, O> {
   readonly name: string;
@@ -149,17 +149,27 @@ export interface Reason {
   readonly sentence: string;
 }
 
+/** A user's model whose steps are tested for mistakes. See guard/guard.ts. */
+export interface GuardedModel<S, I, O> extends Model<S, I, O> {
+  /** The model as the user wrote it. The online checker derives models that start in other states. */
+  readonly origin?: Model<S, I, O>;
+  guardedStep?(state: S, operation: Operation<I, O>): S | Illegal;
+}
+
 /**
  * Calls the model's `step`.
  *
- * @throws {ModelError} if the model throws.
+ * @throws {ModelError} if the model throws, or if its guard finds a mistake.
  */
-export function stepModel<S, I, O>(model: Model<S, I, O>, state: S, operation: Operation<I, O>): S | Illegal {
+export function stepModel<S, I, O>(
+  model: GuardedModel<S, I, O>,
+  state: S,
+  operation: Operation<I, O>,
+): S | Illegal {
   try {
-    const after = model.step(state, operation.input, operation.output);
-    // A model may import another copy of this package, and release 0.1.0 has a different symbol for `ILLEGAL`. If that
-    // symbol were mistaken for a state, every history would be valid.
-    return typeof after === 'symbol' && after.description === 'illegal' ? ILLEGAL : after;
+    return model.guardedStep === undefined
+      ? model.step(state, operation.input, operation.output)
+      : model.guardedStep(state, operation);
   } catch (cause) {
     throw new ModelError(model.name, 'step', cause, operation);
   }

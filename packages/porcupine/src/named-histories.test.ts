@@ -303,8 +303,8 @@ describe('histories that are linearizable', () => {
     expect(check(register, lines).verdict).toBe('valid');
   });
 
-  it('may have no operations at all', () => {
+  it('get no verdict if they have no operations at all', () => {
     const result = checkHistory(readHistory([], kv), kv);
-    expect(result).toMatchObject({ verdict: 'valid', partitions: [], stats: { operations: 0 } });
+    expect(result).toMatchObject({ reason: 'no-success', partitions: [], stats: { operations: 0 } });
   });
 });

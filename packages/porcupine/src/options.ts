@@ -22,7 +22,7 @@ export interface CheckOptions<I = unknown, O = unknown> {
   readonly explain?: boolean;
   /**
    * The time limit in milliseconds for all explanations together, in addition to `timeLimit`. Up to a tenth of this
-   * time is spent checking whether the model's `step` mutates its state. Default: 5,000.
+   * time is spent making sure that a violation does not come from a `step` that changes its state. Default: 5,000.
    */
   readonly explainTimeLimit?: number;
   /** Operations that certainly did not happen. They do not affect the verdict, but explanations may mention them. */

@@ -1,6 +1,6 @@
 import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
-import { isLinearizable } from './brute-force.test.support.ts';
+import { isLinearizable, linearizabilityOf } from './brute-force.test.support.ts';
 import { randomHistory } from './random-history.test.support.ts';
 import type { RandomHistoryShape } from './random-history.test.support.ts';
 import { Rng } from './rng.test.support.ts';
@@ -103,20 +103,22 @@ describe('the checker, on random histories', () => {
         const operations = randomHistory(new Rng(seed), shape);
         const expected = isLinearizable(model, operations) ? 'valid' : 'invalid';
         const result = check(operations, model, { explain: false });
-        expect(result.verdict, `seed ${seed}`).toBe(expected);
+        expect(linearizabilityOf(result), `seed ${seed}`).toBe(expected);
         for (const { verdict, linearization, operations: part } of result.partitions) {
           if (verdict === 'valid') verify(model, part, linearization ?? []);
         }
         if (expected === 'valid') valid += 1;
         // The other ways to reach a verdict must agree too.
         if (i % 5 === 0)
-          expect(check(operations, plain(model), { explain: false }).verdict, `seed ${seed}, no hints`).toBe(
-            expected,
-          );
+          expect(
+            linearizabilityOf(check(operations, plain(model), { explain: false })),
+            `seed ${seed}, no hints`,
+          ).toBe(expected);
         if (i % 5 === 1 && shape.keys === 1) {
-          expect(check(operations, boxed(model), { explain: false }).verdict, `seed ${seed}, boxed`).toBe(
-            expected,
-          );
+          expect(
+            linearizabilityOf(check(operations, boxed(model), { explain: false })),
+            `seed ${seed}, boxed`,
+          ).toBe(expected);
         }
       }
       // Both verdicts are well represented.

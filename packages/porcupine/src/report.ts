@@ -18,7 +18,6 @@ export function toText<S, I, O>(result: CheckResult<I, O>, model: Model<S, I, O>
     if (partition.verdict !== 'invalid') continue;
     lines.push(`${name(partition)}: invalid`);
     if (partition.explanation !== undefined) lines.push(...explain(partition, partition.explanation, model));
-    else if (partition.warning !== undefined) lines.push(`  ${partition.warning}`);
   }
   return `${lines.map(printable).join('\n')}\n`;
 }

@@ -7,8 +7,7 @@ export type Verdict = 'valid' | 'invalid' | 'unknown';
 
 /**
  * Why there is no verdict: a limit was reached, the check was aborted, or it stopped because another partition had
- * already been found invalid. `no-success` means that no operation in the history succeeded, and is reported only by
- * the command-line tools.
+ * already been found invalid. `no-success` means that no operation in the history succeeded, so it proves nothing.
  */
 export type UnknownReason = 'time' | 'memory' | 'aborted' | 'stopped' | 'no-success';
 
@@ -45,11 +44,6 @@ export interface PartitionResult<I, O> {
   readonly longestPartial?: PartialLinearization;
   /** Present if the verdict is `invalid`, unless the option `explain` is false. */
   readonly explanation?: Explanation;
-  /**
-   * Set if the verdict is `invalid` and the model's `step` was caught mutating its state. In that case, the verdict may
-   * be wrong.
-   */
-  readonly warning?: string;
 }
 
 /** The progress of a check. */

@@ -26,8 +26,8 @@ export function stream<S, I, O>(
   const partition = partitionByKey as unknown as NonNullable<Model<S, I, O>['partition']>;
   const checker = createChecker<S, I, O>({ ...model, ...codec, partition }, options);
   for (const event of eventsOf(history as RandomHistory<Keyed, unknown>)) checker.add(event);
-  const { verdict } = checker.finish();
-  return { verdict };
+  const { verdict, reason } = checker.finish();
+  return { verdict: reason === 'no-success' ? 'valid' : verdict };
 }
 
 function eventsOf({ operations, failed, seed }: RandomHistory<Keyed, unknown>): object[] {

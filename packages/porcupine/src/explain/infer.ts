@@ -53,15 +53,13 @@ export function inferOutcomes<S, I, O>(
     memoryLimit: options.memoryLimit ?? 512 * 1024 * 1024,
   };
   const inferences = new Map<number, Inference>();
-  // If the model mutates its states, its answers are unreliable and nothing can be inferred.
-  const isReliable = partitions.every(({ warning }) => warning === undefined);
   for (const partition of partitions) {
     const asked = partition.operations.filter(
       (operation) => isOptional(operation) && mayAct(model, operation),
     );
     if (asked.length === 0) continue;
     for (const { id } of asked) inferences.set(id, 'undetermined');
-    const ordered = isReliable ? findOrder(model, partition, limits) : undefined;
+    const ordered = findOrder(model, partition, limits);
     if (ordered !== undefined) new Inquiry(model, ordered, limits).conclude(inferences);
   }
   return inferences;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 
 import { expect } from 'vitest';
-import { isLinearizable } from '../brute-force.test.support.ts';
+import { isLinearizable, linearizabilityOf } from '../brute-force.test.support.ts';
 import { Rng } from '../rng.test.support.ts';
 import { check } from '../check.ts';
 import { ILLEGAL } from '../model.ts';
@@ -48,7 +48,7 @@ export function expectAgreementOn<S, I, O>(
     const expected = isLinearizable(model, operations);
     assert.equal(found.verdict, expected ? 'valid' : 'invalid', `seed ${seed}`);
     const searched = check(operations, model, { fastPaths: false, explain: false });
-    assert.equal(searched.verdict, expected ? 'valid' : 'invalid', `search of seed ${seed}`);
+    assert.equal(linearizabilityOf(searched), expected ? 'valid' : 'invalid', `search of seed ${seed}`);
     tally.decided += 1;
     if (found.verdict === 'valid') {
       tally.valid += 1;

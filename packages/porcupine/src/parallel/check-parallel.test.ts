@@ -41,7 +41,7 @@ describe('checkParallel', () => {
   });
 
   it('accepts an empty history', async () => {
-    expect(await checkParallel([], 'kv')).toMatchObject({ verdict: 'valid', partitions: [] });
+    expect(await checkParallel([], 'kv')).toMatchObject({ reason: 'no-success', partitions: [] });
   });
 
   it('stops checking once a partition is invalid, whichever thread found it', async () => {

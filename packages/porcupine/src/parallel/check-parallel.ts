@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
-import { conclude, findReason } from '../conclusion.ts';
+import { conclude } from '../conclusion.ts';
 import { ArgumentError } from '../errors.ts';
+import { expectResults } from '../guard/guard.ts';
 import { partitionBy } from '../model.ts';
 import type { Model, Partition } from '../model.ts';
 import { isOptional } from '../operation.ts';
@@ -29,7 +30,7 @@ export interface ParallelOptions<I = unknown, O = unknown> extends Omit<CheckOpt
  * The operations are copied to the threads, so `structuredClone` must accept them.
  *
  * @throws {ArgumentError} if the operations, options or model are invalid, or cannot be sent to a thread.
- * @throws {ModelError} if a function of the model throws.
+ * @throws {ModelError} if a function of the model throws or breaks the rules for models.
  */
 export async function checkParallel<I, O>(
   operations: readonly Operation<I, O>[],
@@ -43,6 +44,7 @@ export async function checkParallel<I, O>(
   settle(options, operations.length);
   validateOperations(operations);
   const model = (await importModel(reference)) as Model<unknown, I, O>;
+  expectResults(model, operations);
   return await new ParallelCheck(operations, model, reference, options).run(workers);
 }
 
@@ -166,15 +168,14 @@ class ParallelCheck<I, O> {
       ...this.#findings[i]!,
       operations,
     }));
-    const verdict = conclude(partitions);
+    const optional = this.#operations.filter(isOptional).length;
     const total = (value: (stats: CheckStats) => number) => sum(this.#stats.map(value));
     return {
-      verdict,
-      ...(verdict === 'unknown' ? { reason: findReason(partitions) } : {}),
+      ...conclude(partitions, optional < this.#operations.length),
       partitions,
       stats: {
         operations: this.#operations.length,
-        optional: this.#operations.filter(isOptional).length,
+        optional,
         steps: total(({ steps }) => steps),
         configurations: total(({ configurations }) => configurations),
         peakBytes: total(({ peakBytes }) => peakBytes),

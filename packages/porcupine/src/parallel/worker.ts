@@ -19,7 +19,7 @@ function answer(): Answer {
     if (!(error instanceof ModelError)) throw error;
     const { message, operation } = error;
     const cause = error.cause instanceof Error ? error.cause : String(error.cause);
-    return { type: 'model error', message, cause, operation };
+    return { type: 'model error', message, cause: 'cause' in error ? cause : undefined, operation };
   }
 }
 

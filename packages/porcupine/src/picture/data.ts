@@ -97,8 +97,6 @@ export interface PartitionData {
    */
   readonly orders: readonly OrderData[];
   readonly violation: ViolationData | null;
-  /** Set if the model was caught mutating its states. */
-  readonly warning?: string;
 }
 
 /** An order of operations of one partition. */

@@ -29,18 +29,14 @@ export class OrderEncoder<S, I, O> {
     this.#limits = limits;
   }
 
-  /** @param canReplay whether replaying an order takes the model through the same states again. */
-  encode(partition: PartitionResult<I, O>, number: number, canReplay: boolean): PartitionData {
-    const { key, verdict, reason, explanation, warning } = partition;
+  encode(partition: PartitionResult<I, O>, number: number): PartitionData {
+    const { key, verdict, reason, explanation } = partition;
     return {
       key: key === null ? null : clip(String(key)),
       verdict,
       reason: reason ?? null,
       method: partition.method ?? null,
-      orders: canReplay
-        ? [...this.#mainOrder(partition, number), ...this.#alternatives(partition, number)]
-        : [],
-      ...(warning === undefined ? {} : { warning }),
+      orders: [...this.#mainOrder(partition, number), ...this.#alternatives(partition, number)],
       violation: explanation === undefined ? null : this.#violation(partition, number),
     };
   }

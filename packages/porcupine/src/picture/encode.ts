@@ -66,8 +66,7 @@ export function encodePicture<S, I, O>(
   const failed = isHistory(source) ? source.failed : [];
   const drawn = collect(result, model, failed);
   const encoder = new OrderEncoder(model, numberOperations(drawn), limits);
-  const canReplay = result.partitions.every(({ warning }) => warning === undefined);
-  const partitions = result.partitions.map((partition, i) => encoder.encode(partition, i, canReplay));
+  const partitions = result.partitions.map((partition, i) => encoder.encode(partition, i));
   const inferences =
     options.inferences ??
     inferOutcomes(result, model, { timeLimit: Math.max(0, limits.deadline - now()), memoryLimit });

@@ -24,7 +24,7 @@ export function renderPicture<S, I, O>(
   options: PictureOptions<S, I, O>,
 ): string {
   const data = encodePicture(source, result, options);
-  const sentences = data.partitions.flatMap(({ violation, warning }) => violation?.sentence ?? warning ?? []);
+  const sentences = data.partitions.flatMap(({ violation }) => violation?.sentence ?? []);
   return renderPage(data, sentences);
 }
 

@@ -115,6 +115,6 @@ function begin<S, I, O>(model: Model<S, I, O>): S {
   try {
     return model.init();
   } catch (cause) {
-    throw new ModelError(model.name, 'init', cause);
+    throw cause instanceof ModelError ? cause : new ModelError(model.name, 'init', cause);
   }
 }

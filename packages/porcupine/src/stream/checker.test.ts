@@ -169,7 +169,12 @@ describe('createChecker', () => {
     feed(checker, { process: 'nemesis', type: 'info', f: 'kill' }, event(1, 'invoke', 'put', 1));
     feed(checker, ...get(2, null), event(1, 'fail', 'put', 1), ...get(2, null));
     expect(checker.finish()).toMatchObject({ verdict: 'valid', partitions: [{ operations: 3 }] });
-    expect(createChecker(kv).finish()).toEqual({ verdict: 'valid', partitions: [], operations: 0 });
+    expect(createChecker(kv).finish()).toEqual({
+      verdict: 'unknown',
+      reason: 'no-success',
+      partitions: [],
+      operations: 0,
+    });
   });
 
   it('refuses invalid options and events', () => {

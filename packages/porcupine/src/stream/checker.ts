@@ -1,4 +1,6 @@
-import { ArgumentError, HistoryError } from '../errors.ts';
+import { conclude } from '../conclusion.ts';
+import { ArgumentError, HistoryError, ModelError } from '../errors.ts';
+import { expectResults, Guard } from '../guard/guard.ts';
 import { HeapWatch } from '../heap-watch.ts';
 import type { HistoryCodec } from '../history/history.ts';
 import { Pairing } from '../history/pairing.ts';
@@ -68,14 +70,14 @@ export interface StreamChecker {
    * Adds the next event, as an object with the fields of the JSON Lines format.
    *
    * @throws {HistoryError} whose `line` is the number of the event, from 1.
-   * @throws {ModelError} if a function of the model throws.
+   * @throws {ModelError} if a function of the model throws or breaks the rules for models, now or in an earlier call.
    */
   add(event: unknown): void;
   status(): StreamStatus;
   /**
    * Returns the verdict for all events so far. Operations that are still open count as having an unknown outcome.
    *
-   * @throws {ModelError} if a function of the model throws.
+   * @throws {ModelError} if a function of the model throws or breaks the rules for models, now or in an earlier call.
    */
   finish(): StreamResult;
 }
@@ -128,6 +130,7 @@ const MANY_HELD = 10_000;
 
 class Checker<S, I, O> implements StreamChecker {
   readonly #model: Model<S, I, O> & HistoryCodec<I, O>;
+  readonly #guard: Guard<S, I, O>;
   readonly #isBuiltIn: boolean;
   readonly #settings: Settings;
   readonly #pairing: Pairing<I, O>;
@@ -136,6 +139,9 @@ class Checker<S, I, O> implements StreamChecker {
   readonly #recent = new Set<KeyChecker<S, I, O>>();
   readonly #invalid: StreamPartition[] = [];
   readonly #memory: FrontierMemory;
+  /** The error after which the keys can no longer be trusted. */
+  #failure: ModelError | ArgumentError | undefined;
+  #hasSuccess = false;
   #isOver = false;
   #line = 0;
   #operations = 0;
@@ -143,6 +149,7 @@ class Checker<S, I, O> implements StreamChecker {
 
   constructor(model: Model<S, I, O> & HistoryCodec<I, O>, settings: Settings) {
     this.#model = model;
+    this.#guard = new Guard(model);
     this.#isBuiltIn = builtInModels.get(model.name) === model;
     this.#settings = settings;
     // The growth of the heap does not show how much memory the checker uses, because the program that produces the
@@ -153,9 +160,26 @@ class Checker<S, I, O> implements StreamChecker {
 
   add(event: unknown): void {
     if (this.#isOver) throw new ArgumentError('expected no event after the end of the check');
+    this.#unlessFailed(() => this.#add(event));
+  }
+
+  #unlessFailed<T>(work: () => T): T {
+    if (this.#failure !== undefined) throw this.#failure;
+    try {
+      return work();
+    } catch (error) {
+      if (error instanceof ModelError || error instanceof ArgumentError) this.#failure = error;
+      throw error;
+    }
+  }
+
+  #add(event: unknown): void {
     const recorded = this.#pairing.add({ line: ++this.#line, value: event });
     if (recorded.type === 'nemesis') return;
     const { type, operation } = recorded;
+    if (type === 'ok') expectResults(this.#model, [operation]);
+    this.#hasSuccess ||= type === 'ok';
+    this.#guard.admit(1);
     const checker = this.#checkerOf(operation);
     const heldBefore = checker.held;
     const known = checker.finding;
@@ -188,6 +212,10 @@ class Checker<S, I, O> implements StreamChecker {
 
   finish(): StreamResult {
     this.#isOver = true;
+    return this.#unlessFailed(() => this.#finish());
+  }
+
+  #finish(): StreamResult {
     const { timeLimit, memoryLimit } = this.#settings;
     const deadline = performance.now() + timeLimit;
     const partitions = [...this.#keys.values()].map((checker) => {
@@ -196,22 +224,14 @@ class Checker<S, I, O> implements StreamChecker {
       if (known === undefined) this.#tell(found);
       return found;
     });
-    const invalid = partitions.some(({ verdict }) => verdict === 'invalid');
-    const unknown = partitions.find(({ verdict }) => verdict === 'unknown');
-    const verdict = invalid ? 'invalid' : unknown === undefined ? 'valid' : 'unknown';
-    return {
-      verdict,
-      ...(verdict === 'unknown' && unknown?.reason !== undefined ? { reason: unknown.reason } : {}),
-      partitions,
-      operations: this.#operations,
-    };
+    return { ...conclude(partitions, this.#hasSuccess), partitions, operations: this.#operations };
   }
 
   #checkerOf(operation: Operation<I, O>): KeyChecker<S, I, O> {
     const key = this.#keyOf(operation);
     let checker = this.#keys.get(key);
     if (checker === undefined) {
-      checker = new KeyChecker(this.#model, key, this.#settings, this.#memory);
+      checker = new KeyChecker(this.#guard.model, key, this.#settings, this.#memory);
       this.#keys.set(key, checker);
     }
     return checker;

@@ -1,11 +1,9 @@
 import type { Explanation } from '../explain/explanation.ts';
+import { unrepeatable } from '../guard/guard.ts';
 import type { Model, PartitionKey } from '../model.ts';
-import { findMutation } from '../mutation/find-mutation.ts';
 import type { Operation } from '../operation.ts';
-import { settle } from '../options.ts';
 import type { CheckOptions } from '../options.ts';
 import type { UnknownReason, Verdict } from '../result.ts';
-import { finish } from '../work.ts';
 import { Frontier } from './frontier.ts';
 import type { FrontierMemory, Pending } from './frontier.ts';
 import { recheck } from './recheck.ts';
@@ -31,11 +29,6 @@ export interface StreamPartition {
   readonly explanation?: Explanation;
   /** A description of the state in which the explanation begins. All earlier operations have been dropped. */
   readonly startingFrom?: string;
-  /**
-   * Set if the verdict is `invalid` and the model's `step` was caught mutating its state. In that case, the verdict may
-   * be wrong.
-   */
-  readonly warning?: string;
 }
 
 export interface KeySettings {
@@ -217,26 +210,18 @@ export class KeyChecker<S, I, O> {
     const { memoryLimit } = this.#settings;
     const found = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });
     const { explanation } = found;
-    // If the model's `step` has mutated the anchor's state, this second check can disagree with the first.
-    const warning = found.verdict === 'invalid' ? found.warning : this.#findMutation();
+    // The two checks can disagree only if the model has changed a state in a step that went unwatched.
+    if (found.verdict === 'valid') throw unrepeatable(this.#model);
     this.#conclude({
       key: this.key,
       verdict: 'invalid',
       operations: this.#operations,
       ...(explanation === undefined ? {} : this.#explained(explanation)),
-      ...(warning === undefined ? {} : { warning }),
     });
   }
 
-  #findMutation(): string | undefined {
-    const settings = settle<I, O>({ memoryLimit: this.#settings.memoryLimit }, this.#since.length);
-    return finish(
-      findMutation(this.#model, this.#since, settings, settings.now() + settings.explainTimeLimit),
-    );
-  }
-
   #search(options: CheckOptions<I, O>): void {
-    const { verdict, reason, explanation, warning } = recheck(
+    const { verdict, reason, explanation } = recheck(
       this.#model,
       this.key,
       this.#older,
@@ -248,7 +233,6 @@ export class KeyChecker<S, I, O> {
       verdict,
       operations: this.#operations,
       ...(reason === undefined ? {} : { reason }),
-      ...(warning === undefined ? {} : { warning }),
       ...(explanation === undefined ? {} : this.#explained(explanation)),
     });
   }

@@ -1,6 +1,6 @@
 import { share } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
-import { isLinearizable } from '../brute-force.test.support.ts';
+import { isLinearizable, linearizabilityOf } from '../brute-force.test.support.ts';
 import { randomHistory } from '../random-history.test.support.ts';
 import { Rng } from '../rng.test.support.ts';
 import { randomOperations } from '../fast/random-operations.test.support.ts';
@@ -99,8 +99,9 @@ describe('createChecker', () => {
         const rng = new Rng(seed);
         const operations = make(rng);
         const expected = isLinearizable(model, operations) ? 'valid' : 'invalid';
-        const { verdict, early } = run(streamed(model), eventsOf(operations, rng), options);
-        expect(verdict, `seed ${seed}`).toBe(expected);
+        const result = run(streamed(model), eventsOf(operations, rng), options);
+        const { early } = result;
+        expect(linearizabilityOf(result), `seed ${seed}`).toBe(expected);
         if (early) expect(expected).toBe('invalid');
         tally[expected] += 1;
         if (early) tally.early += 1;

@@ -86,3 +86,18 @@ describe('linearizable', () => {
     expect(() => linearizable({} as never)).toThrow(/expected a model/);
   });
 });
+
+it.each([200_000, 4])(
+  'a mistake in the model gives an error instead of a verdict, with a window of %i events',
+  (windowEvents) => {
+    const model = { name: 'forgetful', init: () => null, step: () => undefined };
+    const check = linearizable<unknown, unknown, unknown>(model, { windowEvents }).start();
+    const perform = performer(check);
+    const message = 'the step function of model forgetful returned nothing';
+    expect(() => {
+      for (let n = 0; n < 10; n++) perform('put', 'k', n);
+      return check.finish();
+    }).toThrow(message);
+    expect(() => check.finish()).toThrow(message);
+  },
+);

@@ -126,9 +126,7 @@ class LinearizabilityCheck implements Check {
     const counts = { operations: this.#operations };
     if (this.#stream !== undefined && this.#hasDroppedStart) {
       this.#feed(Infinity);
-      const { verdict, reason } = this.#stream.finish();
-      const why = reason === undefined ? {} : { reason: UNKNOWN_REASONS[reason] };
-      return { verdict, violations: this.#streamed, counts, ...why };
+      return { ...verdictOf(this.#stream.finish()), violations: this.#streamed, counts };
     }
     const result = this.#search(this.#window, this.#timeLimitMs);
     if (result.verdict === 'unknown' && this.#streamed.length > 0)
@@ -174,13 +172,12 @@ class LinearizabilityCheck implements Check {
   #search(events: readonly OperationEvent[], timeLimit: number): CheckerResult {
     const result = checkHistory(readHistory(events, this.#model), this.#model, { timeLimit });
     return {
-      verdict: result.verdict,
+      ...verdictOf(result),
       violations: result.partitions
         .flatMap(({ key, verdict, explanation }) =>
           verdict === 'invalid' && explanation !== undefined ? [toViolation(key, explanation)] : [],
         )
         .sort((a, b) => lastIndexOf(a) - lastIndexOf(b)),
-      ...(result.reason === undefined ? {} : { reason: UNKNOWN_REASONS[result.reason] }),
     };
   }
 
@@ -188,20 +185,27 @@ class LinearizabilityCheck implements Check {
    * The streaming checker remembers only a few operations. If the window still holds every event of the key, a search
    * gives a better explanation.
    */
-  #explain({ key, operations, explanation, startingFrom, warning }: StreamPartition): CheckerViolation {
+  #explain({ key, operations, explanation, startingFrom }: StreamPartition): CheckerViolation {
     const events = this.#window.slice(0, this.#taken).filter((event) => event.key === key);
     const isWhole = events.filter(({ type }) => type === 'invoke').length === operations;
     if (isWhole && events[0]?.type === 'invoke') {
       const [searched] = this.#search(events, 1000).violations;
       if (searched !== undefined) return searched;
     }
-    if (explanation === undefined) {
-      const doubt = warning === undefined ? '' : `, but ${warning}`;
-      return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered${doubt}.` };
-    }
+    if (explanation === undefined)
+      return { sentence: `the operations${key === null ? '' : ` on key ${key}`} cannot be ordered.` };
     const sentence = `${explanation.sentence} (earlier operations are no longer in memory; the state after them was ${startingFrom ?? 'the initial state'})`;
     return toViolation(key, { ...explanation, sentence });
   }
+}
+
+/** A history without a success counts as valid here, because the rules of a run say how many operations it needs. */
+function verdictOf({
+  verdict,
+  reason,
+}: Pick<StreamPartition, 'verdict' | 'reason'>): Pick<CheckerResult, 'verdict' | 'reason'> {
+  if (reason === 'no-success') return { verdict: 'valid' };
+  return { verdict, ...(reason === undefined ? {} : { reason: UNKNOWN_REASONS[reason] }) };
 }
 
 function toViolation(key: PartitionKey, { sentence, operations, minimal }: Explanation): CheckerViolation {

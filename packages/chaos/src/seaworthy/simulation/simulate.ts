@@ -165,7 +165,8 @@ function judge(world: StoreWorld, recorder: Recorder, watchers: NodeWatchers): s
     world.violate('linearizability', sentences.join('; '));
     return null;
   }
-  if (result.verdict === 'unknown') return `the history could not be judged (${result.reason ?? ''})`;
+  if (result.verdict === 'unknown' && result.reason !== 'no-success')
+    return `the history could not be judged (${result.reason ?? ''})`;
   return why ?? whyInconclusive(world.exercised);
 }
 

@@ -56,8 +56,7 @@ function reason({ data, violations }: Model): string {
     return `No verdict: ${unknownReasons[data.reason ?? ''] ?? 'a limit was reached'}.`;
   const [first] = violations;
   const sentence = first === undefined ? undefined : data.partitions[first]?.violation?.sentence;
-  const warning = data.partitions.find((partition) => partition.warning !== undefined)?.warning;
-  return sentence ?? warning ?? 'No order of the operations explains all results.';
+  return sentence ?? 'No order of the operations explains all results.';
 }
 
 function facts(model: Model): Facts {

@@ -56,7 +56,8 @@ export class History {
       memoryLimit: CHECKER_BYTES,
       now: () => readings++,
     });
-    if (result.verdict !== 'invalid') return result.verdict === 'valid' ? null : undefined;
+    if (result.verdict === 'valid' || result.reason === 'no-success') return null;
+    if (result.verdict === 'unknown') return undefined;
     const sentence = result.partitions.flatMap(({ explanation }) => explanation?.sentence ?? [])[0];
     const times: number[] = [];
     const seconds = (point: string): string => {
