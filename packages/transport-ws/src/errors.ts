@@ -12,7 +12,7 @@ import type { NodeId } from '@seaworthy/core';
  *   secret.
  * - `bad_frame`: a received frame violates the format, the limits or the order of frames.
  * - `outdated`: a node is refused because its state is older than a state in which the other side has already seen it.
- * - `unsupported`: the other side does not support questions, for example because it runs an older release.
+ * - `unsupported`: the other side answers no questions, for example because its transport has no `answer` hook.
  * - `superseded`: the same peer opened a newer connection.
  * - `too_large`: something that this node wanted to send exceeds a limit, and was not sent.
  * - `busy`: too many connections are waiting for their handshake, or the other side has not started yet.

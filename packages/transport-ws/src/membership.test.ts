@@ -12,6 +12,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { rawIdentity } from './testing/raw-peer.test.support.ts';
 import { turnClock } from './turn-clock.test.support.ts';
 import { formatAddress } from './address.ts';
 import { DiallerHandshake } from './connection/handshake.ts';
@@ -246,7 +247,7 @@ describe('a member that is removed', () => {
     const socket = new WebSocket(`ws://${a.address}/raft/v1/messages`);
     const closed = new Promise((resolve) => socket.on('close', resolve));
     await new Promise((resolve) => socket.on('open', resolve));
-    const me = { id: D, clusterId: 'test', secret: new Uint8Array(0), facts: { who: 'd' } };
+    const me = rawIdentity(D, { facts: { who: 'd' } });
     const handshake = new DiallerHandshake(me, A, 'messages', systemRandom, 10_000);
     socket.send(handshake.greeting());
     const greeting = await new Promise<Buffer>((resolve) => socket.once('message', resolve));

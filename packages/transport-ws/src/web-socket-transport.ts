@@ -133,8 +133,7 @@ export class WebSocketTransport implements Transport {
    * answer arrives within `timeoutMs`, which defaults to `handshakeTimeoutMs`.
    *
    * Every failure is a {@link TransportError}. The code `refused` comes with the message of the node that declined to
-   * answer, and `unsupported` means that its release has no questions. Any fault of the connection also makes the call
-   * fail.
+   * answer, and `unsupported` means that it takes no questions. Any fault of the connection also makes the call fail.
    */
   async ask(
     address: string,
@@ -149,7 +148,7 @@ export class WebSocketTransport implements Transport {
 
   /**
    * @internal Sends a notice, which is a question that needs no answer, on the link to a peer. The notice arrives
-   * unless that connection ends. Returns false if the link is down, has a backlog, or does not use control frames.
+   * unless that connection ends. Returns false if the link is down or has a backlog.
    */
   notify(peer: NodeId, question: unknown): boolean {
     return this.#links.get(peer)?.notify(questionFrame(question, this.#resolved.limits, 'notice')) ?? false;
@@ -366,7 +365,11 @@ export class WebSocketTransport implements Transport {
     this.#links.set(peer, link);
   }
 
-  #welcome(connection: Connection, { from, channel, facts, control }: Introduction, gate: WarningGate): void {
+  #welcome(
+    connection: Connection,
+    { from, channel, facts, hasSameLimits }: Introduction,
+    gate: WarningGate,
+  ): void {
     const handler = this.#handler;
     if (handler === null || this.#closed !== null) {
       connection.fail(this.#closedError());
@@ -394,7 +397,7 @@ export class WebSocketTransport implements Transport {
         onNotice: (body) => takeNotice(body, from, this.#options.answer ?? null, this.#resolved.limits),
         onRedial: () => this.#monitor.onRedial(from),
       });
-      if (control) this.#monitor.add(from, 'inbound', connection);
+      if (hasSameLimits) this.#monitor.add(from, 'inbound', connection);
       this.#links.get(from)?.wake(ownAddress(facts));
     } else {
       new IncomingSnapshot(connection, from, handler, this.#resolved.limits);

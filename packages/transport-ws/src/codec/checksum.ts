@@ -2,7 +2,7 @@ import { crc32 } from 'node:zlib';
 
 import { badFrame } from './bytes.ts';
 
-/** The size of the checksum that follows each frame, if both sides of the connection have agreed on checksums. */
+/** The size of the checksum that follows each frame after the handshake. */
 export const CHECKSUM_BYTES = 4;
 
 /**

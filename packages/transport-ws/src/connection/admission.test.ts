@@ -1,6 +1,5 @@
 import {
   logIndex,
-  systemRandom,
   term,
   type Message,
   type NodeId,
@@ -12,6 +11,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { buildJsonFrame } from '../codec/json.ts';
 import { turnClock } from '../turn-clock.test.support.ts';
 import { formatAddress } from '../address.ts';
 import type { TransportError } from '../errors.ts';
@@ -20,7 +20,6 @@ import type { WebSocketTransportOptions } from '../options.ts';
 import { mutualTls } from '../testing/certificate.test.support.ts';
 import { A, B, C, SocketWorld } from '../testing/socket-world.test.support.ts';
 import type { WebSocketTransport } from '../web-socket-transport.ts';
-import { DiallerHandshake } from './handshake.ts';
 
 const HEARTBEAT: Message = { type: 'heartbeat-response', term: term(1), round: 1 };
 const OFFER = {
@@ -237,36 +236,27 @@ describe.each([
   });
 });
 
-describe('a node of the first release', () => {
+describe('a node whose release is too old', () => {
   const world = new SocketWorld({ clock: turnClock });
   afterEach(() => world.close());
 
-  it('is refused with a reason that it can display if the judge objects to its facts', async () => {
-    const judged: PeerFacts[] = [];
-    const b = world.create(B, {
-      judge: (_peer, facts) => {
-        judged.push(facts);
-        return OLD;
-      },
-    });
+  it('is told what to do, and the node that refuses it warns with the same advice', async () => {
+    const warnings: TransportError[] = [];
+    const b = world.create(B, { onWarning: (warning) => void warnings.push(warning) });
     b.setPeers(new Map([[A, null]]));
     await b.start(handlerOfNothing);
     const socket = new WebSocket(`ws://127.0.0.1:${b.address().port}/raft/v1/messages`);
-    const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: { clientUrl: 'http://a' } };
-    const handshake = new DiallerHandshake(me, B, 'messages', systemRandom, 10_000);
-    let isProven = false;
-    socket.on('message', (data: Buffer) => {
-      const { send, done } = handshake.receive(data);
-      if (send !== null) socket.send(send);
-      isProven ||= done !== null;
-    });
-    socket.on('open', () => socket.send(handshake.greeting()));
+    const about = { version: 2, cluster: 'test', from: A, to: B, channel: 'messages', facts: {} };
+    const greeting = buildJsonFrame('greeting', { ...about, nonce: '1'.repeat(32), checksums: 'crc32' });
+    socket.on('open', () => socket.send(greeting));
     const closed = await new Promise((resolve) => {
       socket.on('close', (code, reason) => resolve([code, reason.toString()]));
     });
-    expect(closed).toEqual([4412, OLD.message]);
-    expect(isProven).toBe(true);
-    expect(judged).toEqual([{ clientUrl: 'http://a' }]);
+    const message =
+      'the release of a is too old for a rolling upgrade: stop all nodes, then upgrade them all';
+    expect(closed).toEqual([4426, message]);
+    await until('the warning', () => warnings.length > 0);
+    expect(warnings).toMatchObject([{ code: 'wrong_version', peer: A, message }]);
   });
 });
 

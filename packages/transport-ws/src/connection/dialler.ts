@@ -79,7 +79,7 @@ export class Dialler {
         const { send, done } = handshake.receive(frame);
         if (send !== null) connection.send(send);
         if (done === null) return;
-        if (done.checksums) connection.useChecksums();
+        connection.useChecksums();
         connection.onFrame = refuseFrame;
         connection.keepAlive();
         const objection = channel === 'question' ? null : admit(connection, done.from, done.facts, admission);
@@ -127,7 +127,7 @@ function refusedBy(address: string, { statusCode = 0 }: IncomingMessage): Transp
     case 404:
       return new TransportError(
         'unsupported',
-        `${address} does not support this request: it runs an older release, or is not a peer port`,
+        `${address} answers no questions: it is not a peer port, or its release is too old for a rolling upgrade`,
       );
     case 503:
       return new TransportError('busy', `${address} has too many open requests`);

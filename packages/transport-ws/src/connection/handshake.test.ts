@@ -13,7 +13,14 @@ const MAX_BYTES = 2_000;
 const random = new SeededRandom(5);
 
 function identity(id: NodeId, change: Partial<Identity> = {}): Identity {
-  return { id, clusterId: 'x', secret: Buffer.from('secret'), facts: { id }, ...change };
+  return {
+    id,
+    clusterId: 'x',
+    secret: Buffer.from('secret'),
+    facts: { id },
+    silenceLimits: '500/4',
+    ...change,
+  };
 }
 
 function dialler(me = identity(A), to = B, channel: Channel = 'messages'): DiallerHandshake {
@@ -46,31 +53,36 @@ function shakeHands(a: DiallerHandshake, b: AcceptorHandshake) {
 describe('the handshake', () => {
   it('authenticates both sides to each other', () => {
     expect(shakeHands(dialler(), acceptor())).toEqual({
-      atA: { from: B, channel: 'messages', facts: { id: 'b' }, checksums: false, control: false },
-      atB: { from: A, channel: 'messages', facts: { id: 'a' }, checksums: false, control: false },
+      atA: { from: B, channel: 'messages', facts: { id: 'b' }, hasSameLimits: true },
+      atB: { from: A, channel: 'messages', facts: { id: 'a' }, hasSameLimits: true },
     });
   });
 
-  it.each([
-    [true, true],
-    [true, false],
-    [false, true],
-  ])(
-    'enables checksums only if both sides support them (dialler: %s, acceptor: %s)',
-    (atDialler, atAcceptor) => {
-      const a = dialler(identity(A, { checksums: atDialler }));
-      const { atA, atB } = shakeHands(a, acceptor(identity(B, { checksums: atAcceptor })));
-      expect([atA?.checksums, atB?.checksums]).toEqual(Array(2).fill(atDialler && atAcceptor));
-    },
-  );
+  it('succeeds between nodes with different limits for silence, and reports the difference', () => {
+    const { atA, atB } = shakeHands(dialler(identity(A, { silenceLimits: '100/4' })), acceptor());
+    expect([atA?.hasSameLimits, atB?.hasSameLimits]).toEqual([false, false]);
+  });
 
-  it('begins with the greeting of the first release, so that both releases work in one cluster', () => {
+  it.each(['checksums', 'control'])('refuses a node whose greeting lacks %s, on both sides', (field) => {
+    const without = (frame: Uint8Array): Uint8Array =>
+      buildJsonFrame('greeting', {
+        ...readJsonBody('greeting', openFrame(frame).body, MAX_BYTES),
+        [field]: undefined,
+      });
+    const a = dialler();
+    expect(() => acceptor().receive(without(a.greeting()))).toThrow('the release of a is too old');
+    const welcome = acceptor().receive(a.greeting()).send as Uint8Array;
+    expect(() => a.receive(without(welcome))).toThrow('the release of b is too old');
+  });
+
+  it('begins with the greeting of 0.6.0, so that both releases work in one cluster', () => {
     const ones = { uint32: () => 0x11111111 };
     const a = new DiallerHandshake(identity(A), B, 'messages', ones, MAX_BYTES);
     const { body } = openFrame(a.greeting());
     expect(Buffer.from(body).toString()).toBe(
       '{"version":2,"cluster":"x","from":"a","to":"b","channel":"messages",' +
-        '"nonce":"11111111111111111111111111111111","facts":{"id":"a"}}',
+        '"nonce":"11111111111111111111111111111111","facts":{"id":"a"},' +
+        '"checksums":"crc32","control":"500/4"}',
     );
   });
 
@@ -85,8 +97,8 @@ describe('the handshake', () => {
   it('allows an unnamed recipient only on the question channel', () => {
     const a = new DiallerHandshake(identity(nodeId('x')), null, 'question', random, MAX_BYTES);
     expect(shakeHands(a, acceptor(identity(B), 'question'))).toEqual({
-      atA: { from: B, channel: 'question', facts: {}, checksums: false, control: false },
-      atB: { from: 'x', channel: 'question', facts: {}, checksums: false, control: false },
+      atA: { from: B, channel: 'question', facts: {}, hasSameLimits: true },
+      atB: { from: 'x', channel: 'question', facts: {}, hasSameLimits: true },
     });
     const messages = new DiallerHandshake(identity(A), null, 'messages', random, MAX_BYTES);
     expect(failure(() => acceptor().receive(messages.greeting()))).toBe('bad_frame');

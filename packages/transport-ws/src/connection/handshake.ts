@@ -27,16 +27,8 @@ export interface Identity {
   readonly secret: Uint8Array;
   /** If this is a function, it is called for each handshake. No facts are sent on a connection for a question. */
   readonly facts: PeerFacts | (() => PeerFacts);
-  /**
-   * Whether the node can append a checksum to each frame. Release 0fd5ceb cannot, and ignores this field in the
-   * greetings of others.
-   */
-  readonly checksums?: boolean;
-  /**
-   * The node's limits for silence on a connection. It is set only if the node supports the control frames `notice`,
-   * `keepalive` and `redial`, which releases up to 0.4.0 do not.
-   */
-  readonly control?: string;
+  /** The node's limits for silence on a connection, which the greeting carries in its field `control`. */
+  readonly silenceLimits: string;
 }
 
 /** The result of a handshake in which the other side has authenticated itself. */
@@ -44,13 +36,11 @@ export interface Introduction {
   readonly from: NodeId;
   readonly channel: Channel;
   readonly facts: PeerFacts;
-  /** Whether both sides support checksums, and so append one to every frame from here on. */
-  readonly checksums: boolean;
   /**
-   * Whether control frames are used. Each side then monitors the connection that the other side dialled, so both sides
-   * must have the same limits for silence.
+   * Whether both sides have the same limits for silence. Only then can each side monitor the connection that the other
+   * side dialled, and replace pings with control frames.
    */
-  readonly control: boolean;
+  readonly hasSameLimits: boolean;
 }
 
 interface Greeting {
@@ -60,8 +50,8 @@ interface Greeting {
   readonly to: NodeId | null;
   readonly channel: string;
   readonly facts: PeerFacts;
-  readonly checksums: boolean;
-  readonly control: unknown;
+  /** Null if the node lacks checksums or control frames, which every connection needs. */
+  readonly silenceLimits: string | null;
 }
 
 const WHAT = 'greeting';
@@ -79,7 +69,8 @@ export interface HandshakeStep {
 /**
  * The handshake, also called the introduction, on the side that dials. Both sides send a greeting with a nonce. Then
  * each side, the dialler first, proves that it holds the secret with an HMAC over both greetings. The secret itself is
- * never sent, and a recorded proof is useless with another pair of nonces.
+ * never sent, and a recorded proof is useless with another pair of nonces. Every frame after the proofs has a
+ * checksum.
  */
 export class DiallerHandshake {
   readonly #me: Identity;
@@ -124,6 +115,7 @@ export class DiallerHandshake {
         `expected ${this.#to ?? 'a node'} to answer ${this.#me.id}, but ${greeting.from} answered ${greeting.to}`,
       );
     }
+    checkRelease(greeting);
     return greeting;
   }
 
@@ -186,22 +178,17 @@ export class AcceptorHandshake {
       throw new TransportError('unknown_node', `${from} is not a peer of ${id}`, { peer: from });
     if (channel !== this.#channel)
       throw badFrame(`${WHAT}: expected channel ${this.#channel}, got ${channel}`);
+    checkRelease(greeting);
     return greeting;
   }
 }
 
 function introductionOf(
-  { from, facts, checksums, control }: Greeting,
+  { from, facts, silenceLimits }: Greeting,
   channel: Channel,
   me: Identity,
 ): Introduction {
-  return {
-    from,
-    channel,
-    facts,
-    checksums: checksums && me.checksums === true,
-    control: control !== undefined && control === me.control,
-  };
+  return { from, channel, facts, hasSameLimits: silenceLimits === me.silenceLimits };
 }
 
 type Role = 'dialler' | 'acceptor';
@@ -211,8 +198,7 @@ function buildGreeting(me: Identity, to: NodeId | null, channel: Channel, random
   const { id: from, clusterId: cluster } = me;
   const facts = channel === 'question' ? {} : factsOf(me);
   const about = { version: PROTOCOL_VERSION, cluster, from, to: to ?? undefined, channel, nonce, facts };
-  const checksums = me.checksums === true ? CHECKSUMS : undefined;
-  return buildJsonFrame('greeting', { ...about, checksums, control: me.control });
+  return buildJsonFrame('greeting', { ...about, checksums: CHECKSUMS, control: me.silenceLimits });
 }
 
 function factsOf({ facts }: Identity): PeerFacts {
@@ -229,14 +215,14 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     );
   }
   stringField(WHAT, fields, 'nonce', NONCE);
+  const { checksums, control } = fields;
   return {
     cluster: stringField(WHAT, fields, 'cluster'),
     from: nodeIdField(fields, 'from'),
     to: channel === 'question' && fields['to'] === undefined ? null : nodeIdField(fields, 'to'),
     channel: stringField(WHAT, fields, 'channel'),
     facts: readFacts(fields['facts']),
-    checksums: fields['checksums'] === CHECKSUMS,
-    control: fields['control'],
+    silenceLimits: checksums === CHECKSUMS && typeof control === 'string' ? control : null,
   };
 }
 
@@ -261,6 +247,16 @@ function checkCluster(greeting: Greeting, me: Identity): void {
       `${greeting.from} belongs to cluster ${JSON.stringify(greeting.cluster)}, ${me.id} to ${JSON.stringify(me.clusterId)}`,
     );
   }
+}
+
+/** The message is short enough to reach the other node in a close frame, and that node writes it to its log. */
+function checkRelease({ from, silenceLimits }: Greeting): void {
+  if (silenceLimits !== null) return;
+  throw new TransportError(
+    'wrong_version',
+    `the release of ${from} is too old for a rolling upgrade: stop all nodes, then upgrade them all`,
+    { peer: from },
+  );
 }
 
 function checkProof(frame: Uint8Array, expected: Uint8Array, from: NodeId): void {

@@ -15,6 +15,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { rawIdentity, sendWithChecksums } from '../testing/raw-peer.test.support.ts';
 import { turnClock } from '../turn-clock.test.support.ts';
 import { CHECKSUM_BYTES } from '../codec/checksum.ts';
 import { buildFrame, buildNumberFrame, encodeMessages } from '../codec/frame.ts';
@@ -86,7 +87,7 @@ async function dial(path = '/raft/v1/messages', to = node): Promise<WebSocket> {
 /** Opens a connection on which an attacker has completed the handshake as node `a`. */
 async function introduced(channel: Channel, to = node): Promise<WebSocket> {
   const socket = await dial(`/raft/v1/${channel}`, to);
-  const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: {} };
+  const me = rawIdentity(A);
   const handshake = new DiallerHandshake(me, B, channel, systemRandom, 10_000);
   await new Promise<void>((resolve) => {
     const receive = (data: Buffer): void => {
@@ -99,12 +100,13 @@ async function introduced(channel: Channel, to = node): Promise<WebSocket> {
     socket.on('message', receive);
     socket.send(handshake.greeting());
   });
+  sendWithChecksums(socket);
   return socket;
 }
 
 /** The greeting that an attacker with these credentials sends. */
 function greetingOf(change: Partial<Identity>, to: NodeId = B): Uint8Array {
-  const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: {}, ...change };
+  const me = rawIdentity(A, change);
   return new DiallerHandshake(me, to, 'messages', systemRandom, 10_000).greeting();
 }
 

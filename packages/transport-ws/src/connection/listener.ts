@@ -225,7 +225,7 @@ export class Listener {
       if (done === null) return;
       introduced = true;
       stopMetering();
-      if (done.checksums) connection.useChecksums();
+      connection.useChecksums();
       connection.onFrame = refuseFrame;
       if (channel === 'question') {
         this.#answer(connection, done.from);

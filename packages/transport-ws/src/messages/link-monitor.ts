@@ -38,7 +38,7 @@ export class LinkMonitor {
     this.#limits = limits;
   }
 
-  /** Starts monitoring a new connection with a peer that supports control frames. */
+  /** Starts monitoring a new connection with a peer that has the same limits for silence. */
   add(peer: NodeId, direction: keyof Pair, connection: Connection): void {
     const pair = this.#pairs.get(peer) ?? {};
     pair[direction] = connection;

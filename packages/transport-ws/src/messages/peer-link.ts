@@ -53,7 +53,6 @@ export class PeerLink {
   #calledFrom: string | null = null;
   #state: LinkStatus['state'] = 'dialling';
   #connection: Connection | null = null;
-  #usesControl = false;
   #closed: TransportError | null = null;
   #wake: () => void = () => undefined;
   #waiting: Message[] = [];
@@ -114,12 +113,9 @@ export class PeerLink {
     this.#waitingBytes += bytes;
   }
 
-  /**
-   * Sends a notice, unless the peer does not support notices or the notice would be queued behind other data. Returns
-   * whether it was sent.
-   */
+  /** Sends a notice, unless it would be queued behind other data. Returns whether it was sent. */
   notify(frame: Uint8Array): boolean {
-    const connection = this.#state === 'open' && this.#usesControl ? this.#connection : null;
+    const connection = this.#state === 'open' ? this.#connection : null;
     if (connection?.open !== true || connection.queuedBytes > 0) return false;
     if (frame.byteLength > this.#options.limits.maxFrameBytes) return false;
     connection.send(frame);
@@ -217,12 +213,11 @@ export class PeerLink {
   async #introduce(connection: Connection): Promise<number | null> {
     const { dialler, peer, clock, monitor, onFacts } = this.#options;
     try {
-      const { facts, control } = await dialler.introduce(connection, peer, 'messages');
+      const { facts, hasSameLimits } = await dialler.introduce(connection, peer, 'messages');
       if (!connection.open) return null;
       this.#state = 'open';
       connection.observer = this.#options.observer();
-      this.#usesControl = control;
-      if (control) monitor.add(peer, 'outbound', connection);
+      if (hasSameLimits) monitor.add(peer, 'outbound', connection);
       onFacts(facts);
       return clock.monotonicNow();
     } catch {

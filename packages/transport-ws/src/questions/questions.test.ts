@@ -3,6 +3,8 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocket } from 'ws';
 
+import { checkedFrame } from '../codec/checksum.ts';
+import { rawIdentity, sendWithChecksums } from '../testing/raw-peer.test.support.ts';
 import { turnClock } from '../turn-clock.test.support.ts';
 import { formatAddress } from '../address.ts';
 import { buildFrame } from '../codec/frame.ts';
@@ -235,14 +237,14 @@ describe('a node that receives questions', () => {
     const closed = new Promise<number>((resolve) => socket.on('close', resolve).on('error', () => undefined));
     cleanUps.push(() => Promise.resolve(socket.terminate()));
     await new Promise((resolve, reject) => socket.on('open', resolve).on('error', reject));
-    const me = { id: A, clusterId: 'test', secret: new Uint8Array(0), facts: {} };
+    const me = rawIdentity(A);
     const handshake = new DiallerHandshake(me, null, 'question', systemRandom, 10_000);
     const heard: Buffer[] = [];
     await new Promise<void>((resolve) => {
       let isOver = false;
       socket.on('message', (data: Buffer) => {
         if (isOver) {
-          heard.push(data);
+          heard.push(Buffer.from(checkedFrame(data)));
           return;
         }
         const { send, done } = handshake.receive(data);
@@ -252,6 +254,7 @@ describe('a node that receives questions', () => {
       });
       socket.send(handshake.greeting());
     });
+    sendWithChecksums(socket);
     return { socket, closed, heard };
   }
 

@@ -6,6 +6,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { WebSocketServer, type WebSocket } from 'ws';
 
+import { rawIdentity, sendWithChecksums } from '../testing/raw-peer.test.support.ts';
 import { turnClock } from '../turn-clock.test.support.ts';
 import { buildFrame, buildNumberFrame } from '../codec/frame.ts';
 import { buildJsonFrame } from '../codec/json.ts';
@@ -17,7 +18,7 @@ const OFFER = {
   term: term(1),
   meta: { index: logIndex(1), term: term(1), id: 's1', configuration: configuration([A, B]) },
 };
-const ME = { id: B, clusterId: 'test', secret: new Uint8Array(0), facts: {} };
+const ME = rawIdentity(B);
 
 let world: SocketWorld;
 let server: WebSocketServer;
@@ -37,6 +38,7 @@ beforeEach(async () => {
       if (send !== null) socket.send(send);
       if (done === null) return;
       socket.off('message', receive);
+      sendWithChecksums(socket);
       attack(socket, channel);
     };
     socket.on('message', receive);
