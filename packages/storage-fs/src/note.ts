@@ -21,8 +21,7 @@ export interface Note {
   write(bytes: Uint8Array): Promise<void>;
   /**
    * @internal Like `write`, but overwrites in place, with one call to the disk. Use it only for contents that may
-   * safely revert to any version since the last `write`. They can revert for two reasons: damage can look like a torn
-   * update, and releases up to 0.4.0 see an update only after the storage has been closed.
+   * safely revert to any version since the last `write`. They can revert because damage can look like a torn update.
    */
   update?(bytes: Uint8Array): Promise<void>;
 }

@@ -21,12 +21,10 @@ export function judgePeer(
   facts: PeerFacts,
   { record, level, inspect }: Judge,
 ): PeerRejection | null {
-  const { identity, starts, peerAddress, reached = Infinity, standing: logState } = factsFrom(facts);
+  const { identity, starts, reached = Infinity, standing: logState } = factsFrom(facts);
   const own = record.memberIdentity?.identity;
   // A peer without an identity is waiting for a program to add it, and is accepted.
-  const isUndecided = identity === undefined && peerAddress !== undefined;
-  // A peer whose release has no cluster identities is accepted only by a cluster that has no identity.
-  if (own !== undefined && !isUndecided && (identity ?? '') !== own)
+  if (own !== undefined && identity !== undefined && identity !== own)
     return {
       code: 'wrong_cluster',
       message: `${peer} belongs to a different cluster with the same name`,

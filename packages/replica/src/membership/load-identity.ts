@@ -2,26 +2,21 @@ import type { NodeId } from '@seaworthy/core';
 
 import { discover } from './discover.ts';
 import { MembershipError } from './errors.ts';
-import { checkList, checkVote, identityOfLegacyData } from './legacy-data.ts';
+import { adoptLegacyData, holdsLegacyData, type AdoptOptions } from './legacy-data.ts';
 import { nameOf } from './member-id.ts';
 import { membersOf } from './member-reconciler.ts';
-import type { MemberRecordStore } from './member-record-store.ts';
 import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
 import { allPeerAddresses } from './peer-addresses.ts';
 import {
   checkJoinTarget,
+  checkList,
   checkListedNodes,
   checkStaleData,
   type StaleDataCheckOptions,
 } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
-import type { MembershipOptions } from './types.ts';
 
-interface LoadOptions extends MembershipOptions, Pick<StaleDataCheckOptions, 'send' | 'endOfLog'> {
-  readonly record: MemberRecordStore;
-  /** Rejects if another cluster counts this node as a member. */
-  readonly detectPeers: () => Promise<void>;
-}
+type LoadOptions = AdoptOptions & Pick<StaleDataCheckOptions, 'send' | 'endOfLog'>;
 
 /**
  * The identity stored in the data directory, checked against the options and the peers; null if there is none yet.
@@ -33,12 +28,8 @@ export async function loadIdentity(
 ): Promise<MemberIdentity | null> {
   const { record } = options;
   const { memberIdentity } = record;
-  if (memberIdentity === null) {
-    // A repair gives even an empty log a term, so the log no longer looks blank. If it were mistaken for data of
-    // release 0.1.0, the node would vote under the id of its predecessor.
-    if (stored.isBlank || (stored.isRepairedToNothing && record.hasWaited)) return null;
-    return await adoptLegacyData(options, stored);
-  }
+  if (memberIdentity === null)
+    return holdsLegacyData(stored, record) ? await adoptLegacyData(options, stored) : null;
   if (memberIdentity.removed && options.rejoins === true) return memberIdentity;
   if (memberIdentity.removed)
     throw new MembershipError(
@@ -60,23 +51,6 @@ export async function loadIdentity(
   const names = new Set([...memberIdentity.names, ...options.listed.keys()]);
   if (names.size > memberIdentity.names.length) await record.amend({ names: [...names] });
   return record.memberIdentity;
-}
-
-async function adoptLegacyData(options: LoadOptions, stored: StoredState): Promise<MemberIdentity> {
-  const { name, listed, random, address, adoptsLegacyData, record, detectPeers } = options;
-  if (!adoptsLegacyData)
-    throw new MembershipError(
-      'contradiction',
-      'this directory contains a log, but its file "note" does not say which member it belongs to. Start with an empty directory: the node then rejoins as a new member',
-    );
-  if (stored.configuration === null && listed.size < 2) {
-    checkVote(name, stored.votedFor);
-    await detectPeers();
-  }
-  const memberIdentity = identityOfLegacyData(name, stored.configuration, listed, random);
-  checkList(memberIdentity, stored.configuration, listed, address());
-  await record.saveIdentity(memberIdentity);
-  return memberIdentity;
 }
 
 /** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */

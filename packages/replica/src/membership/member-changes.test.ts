@@ -8,6 +8,14 @@ import { randomId } from './member-id.ts';
 import { leaderStatus } from './node-status.test.support.ts';
 import { peerTimeoutsFor } from './peer-timeouts.ts';
 
+/** Answers `who` as the member whose id is the host of `address`. */
+function answerAsMember(address: string): Promise<unknown> {
+  const [id] = address.split(':');
+  const place = { id, identity: 'own', founders: {}, removed: false };
+  const who = { name: id, life: randomId(new SeededRandom(1)), address, release: '1', place };
+  return Promise.resolve({ ...who, party: null, sees: {}, members: null, leader: null });
+}
+
 it('promoting a voter whose disk was emptied does not remove the learner that is replacing it', async () => {
   const clock = new VirtualClock();
   const members = { ...configuration(['n1', 'n2', 'n3'].map(nodeId)), learners: [nodeId('n2..1id4rl21')] };
@@ -37,9 +45,9 @@ it('a delayed promotion does not bring back a member that was removed meanwhile'
     clock,
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
+    memberIdentity: () => ({ identity: 'own' }),
     addressOf: () => 'n2:1',
-    // This is how a member of release 0.1.0 answers.
-    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+    send: answerAsMember,
   } as unknown as MemberChangesOptions);
   const promotion = changes.execute({ type: 'promote', id: 'n2', replaces: null });
   status.configuration = configuration([nodeId('n1')]);
@@ -98,7 +106,8 @@ it('the leader refuses the second of two removals that together would leave no m
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
     addressOf: (id: string) => `${id}:1`,
-    send: () => Promise.reject(Object.assign(new Error(), { code: 'unsupported' })),
+    memberIdentity: () => ({ identity: 'own' }),
+    send: answerAsMember,
   } as unknown as MemberChangesOptions);
   const removal = changes.execute({ type: 'remove', id: 'n4' });
   status.configuration = configuration(['n1', 'n2', 'n4'].map(nodeId));

@@ -430,9 +430,8 @@ export class MemberChanges {
     if (!this.#isActive(id) || address === null) return false;
     try {
       return this.#isMember(parsePeerInfo(unlessRefused(await send(address, { ask: 'who' }))), id);
-    } catch (error) {
-      // Members of release 0.1.0 do not support peer requests, but this error shows that they are alive.
-      return error instanceof Error && 'code' in error && error.code === 'unsupported';
+    } catch {
+      return false;
     }
   }
 

@@ -312,7 +312,7 @@ export class MemberReconciler {
     const { network, record, discover } = this.#options;
     const found = new Map<string, PeerInfo>();
     const identity = record.memberIdentity?.identity;
-    // The clusters of release 0.1.0 have no identity that would tell them apart.
+    // Clusters that were adopted from legacy data have no identity that would tell them apart.
     if (identity === undefined || identity === '') return found;
     const probe = async (address: string): Promise<void> => {
       const who = await this.#requestInfo(address);

@@ -9,7 +9,7 @@ import { NO_STARTS, type IncarnationHistory, type Incarnation } from './incarnat
 export interface MemberIdentity {
   /** The name by which Raft knows this node. */
   readonly id: NodeId;
-  /** The cluster's random id, chosen at bootstrap; empty for a cluster that release 0.1.0 formed. */
+  /** The cluster's random id, chosen at bootstrap; empty for a cluster that was adopted from legacy data. */
   readonly identity: string;
   /**
    * The initial members with their directory ids, which are empty strings in data that predate directory ids. The

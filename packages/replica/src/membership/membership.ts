@@ -25,8 +25,8 @@
 //
 // A node starts with data:
 // - load-identity.ts refuses a directory whose own record rules out a start, because the member was removed or the
-//   command `recover` was interrupted. legacy-data.ts adopts data of release 0.1.0, and refuses a `--cluster` list that
-//   names new nodes.
+//   command `recover` was interrupted. It also refuses a `--cluster` list that names new nodes. legacy-data.ts adopts
+//   a directory that has a log but no member record.
 // - stale-data-check.ts asks the reachable peers before Raft runs. It refuses an old copy of the directory, a copy of a
 //   member that is still running, and a `--join` address in another cluster.
 //
@@ -412,7 +412,7 @@ export class Membership implements PeerHooks {
   async #sendMarks(member: NodeId, marks: CommitMarks): Promise<void> {
     const { memberIdentity } = this.#record;
     const address = this.#network?.addressOf(member) ?? null;
-    // A member whose release has no marks sends none in its handshake.
+    // A member that has no identity yet sends no marks in its handshake, and has no use for them.
     const takesMarks = factsFrom(this.#network?.peerFacts(member)).marks !== undefined;
     if (memberIdentity === null || address === null || !takesMarks) return;
     const { id: by, identity } = memberIdentity;

@@ -44,8 +44,8 @@ const change = z.discriminatedUnion('type', [
 export type Change = z.infer<typeof change>;
 
 /**
- * The identity of the sender's cluster, for requests that a node of another cluster must refuse. Earlier releases
- * neither send nor check it.
+ * The identity of the sender's cluster, for requests that a node of another cluster must refuse. A node that has
+ * no identity yet sends none.
  */
 const identity = z.string().optional();
 
@@ -111,7 +111,7 @@ const who = z.object({
   /** The last entry of its log; absent if some of the log was lost to damage. */
   log: z.object({ term: z.int(), index: z.int() }).optional(),
   /** `ready`: it has caught up and knows a leader. A state that a later release adds counts as `waiting`. */
-  state: z.enum(['waiting', 'ready', 'stopping']).optional().catch('waiting'),
+  state: z.enum(['waiting', 'ready', 'stopping']).catch('waiting'),
   /** The node's memory for the replicated state in bytes, if known. */
   stateMemory: z.number().optional(),
 });

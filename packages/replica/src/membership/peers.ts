@@ -56,7 +56,7 @@ export function isPeerNetwork(transport: Transport): transport is PeerNetwork {
   return 'ask' in transport && 'open' in transport && 'addressOf' in transport;
 }
 
-/** The fields of the peer handshake; a node of release 0.1.0 sends only `clientUrl`. */
+/** The fields of the peer handshake. */
 export interface MemberFacts {
   readonly clientUrl: string;
   /** Where its peers reach it. */
@@ -70,7 +70,7 @@ export interface MemberFacts {
   readonly standing: string;
   /** Its `CommitMarks`, as JSON. */
   readonly marks: string;
-  /** The newest feature level that it supports; absent for level 1. */
+  /** The newest feature level that it supports. */
   readonly level: string;
 }
 

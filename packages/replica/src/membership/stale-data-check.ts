@@ -5,7 +5,8 @@ import { lacks, type LogState } from './acknowledged.ts';
 import { isBefore } from './commit-marks.ts';
 import { MembershipError } from './errors.ts';
 import { descends, type IncarnationHistory } from './incarnation-history.ts';
-import { compareList } from './legacy-data.ts';
+import { isNamed } from './member-id.ts';
+import { membersOf } from './member-reconciler.ts';
 import type { MemberIdentity } from './member-record.ts';
 import {
   parsePeerRecord,
@@ -191,4 +192,37 @@ async function runsAt({ id, directoryId, send }: StaleDataCheckOptions, address:
 
 export async function requestInfo(send: StaleDataCheckOptions['send'], address: string): Promise<PeerInfo> {
   return parsePeerInfo(unlessRefused(await send(address, { ask: 'who' })));
+}
+
+/** The members according to the data, and the `strangers`: listed names that no current or former member has had. */
+function compareList(
+  memberIdentity: MemberIdentity,
+  configuration: Configuration | null,
+  listed: ReadonlyMap<string, string>,
+): { readonly members: readonly string[]; readonly strangers: readonly string[] } {
+  const members = configuration === null ? Object.keys(memberIdentity.founders) : membersOf(configuration);
+  const strangers = [...listed.keys()].filter(
+    (name) => !memberIdentity.names.includes(name) && !members.some((id) => isNamed(id, name)),
+  );
+  return { members, strangers };
+}
+
+/**
+ * A `--cluster` list may be outdated, but cannot add members. Throws a {@link MembershipError} if it names a
+ * new node.
+ */
+export function checkList(
+  memberIdentity: MemberIdentity,
+  configuration: Configuration | null,
+  listed: ReadonlyMap<string, string>,
+  address: string,
+): void {
+  const { members, strangers } = compareList(memberIdentity, configuration, listed);
+  if (strangers.length === 0 || members.length === 0) return;
+  throw new MembershipError(
+    'contradiction',
+    `this directory contains ${memberIdentity.id} of a cluster with the members ${members.join(', ')}, but --cluster lists ${[...listed.keys()].join(', ')}. ` +
+      `--cluster cannot add ${strangers.join(', ')}. To add new nodes, remove them from this list and start each of them with --join ${address}. ` +
+      'If they already form a cluster, this directory does not belong to it: start with an empty one to join them',
+  );
 }

@@ -27,7 +27,7 @@ export interface ProgramTraits {
   readonly remedies: Remedies;
   /** Whether a listed node joins a cluster that does not know it. If false, such a list is refused. */
   readonly listAddsMembers: boolean;
-  /** Whether a log without a member record is adopted as data of release 0.1.0. If false, such a log is refused. */
+  /** Whether a log without a member record is adopted as legacy data. If false, such a log is refused. */
   readonly adoptsLegacyData: boolean;
   /**
    * Whether the program answers reads without a leader. Such a program must be able to tell when, after a crash, its

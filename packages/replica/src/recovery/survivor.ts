@@ -13,7 +13,7 @@ export interface Survivor {
   readonly name: string;
   /** The node's Raft member id. */
   readonly member: NodeId;
-  /** The cluster's identity: empty if release 0.1.0 created the cluster, null if unknown. */
+  /** The cluster's identity: empty if the cluster was adopted from legacy data, null if unknown. */
   readonly identity: string | null;
   /** Null if the members were configured only by flags. */
   readonly members: Configuration | null;

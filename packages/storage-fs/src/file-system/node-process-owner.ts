@@ -31,7 +31,7 @@ export interface Owner {
   readonly processes: string;
   /** When it took the lock, in milliseconds since 1970; NaN if the file does not tell. */
   readonly sinceMs: number;
-  /** The fields that release 0.1.0 does not write. */
+  /** Null if the lock file has the short format, which lacks these fields. */
   readonly more: (Machine & LockKind) | null;
 }
 

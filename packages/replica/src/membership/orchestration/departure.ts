@@ -95,8 +95,7 @@ export class Departure {
       others.flatMap((id) => network.addressOf(id) ?? []),
     );
     const states = new Map(
-      // Earlier releases report no state.
-      answers.flatMap(({ place, state = 'ready' }) =>
+      answers.flatMap(({ place, state }) =>
         place !== null && place.identity === membership.memberIdentity?.identity
           ? [[place.id as string, state] as const]
           : [],
