@@ -35,7 +35,6 @@ export const TESTING_MAY_IMPORT = {
 export const LAYERS = {
   'kv-server': [
     ['cli.ts', 'index.ts', 'internal.ts', 'test-cluster'],
-    'deprecated.ts',
     'commands',
     'config',
     'server',

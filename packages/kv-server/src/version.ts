@@ -16,16 +16,5 @@ function versionOf(manifest: string): string {
 /** The etcd version that the server reports. Clients use it to decide which features to enable. */
 export const ETCD_VERSION = '3.6.6';
 
-/** The first feature level at which the store behaves as {@link ETCD_VERSION}. */
-const ETCD_LEVEL = 5;
-
-/**
- * The etcd versions to report at a feature level. While a member with an older release holds the level back, the
- * versions are those that the older release reports. Level 1 is an exception, because a node that has applied nothing
- * yet is also at that level. Such a node reports the current version, because a client may remember the answer.
- */
-export function etcdVersionsAt(level: number): { readonly server: string; readonly cluster: string } {
-  return level > 1 && level < ETCD_LEVEL
-    ? { server: '3.4.31', cluster: '3.4.0' }
-    : { server: ETCD_VERSION, cluster: '3.6.0' };
-}
+/** The version that the server reports for the cluster and its storage, which has no patch level in etcd. */
+export const ETCD_CLUSTER_VERSION = '3.6.0';

@@ -25,8 +25,8 @@ export interface NodeReport {
   readonly connections: number;
   /** Bytes of keys and values. */
   readonly liveBytes: number;
-  /** Absent if the node runs an earlier release. In such a release, the quota applies to `liveBytes`. */
-  readonly quotaUsedBytes?: number;
+  /** The bytes that count against the quota. */
+  readonly quotaUsedBytes: number;
   /** The quota in bytes, or 0 if there is no limit. */
   readonly quotaBytes: number;
   /** The conditions that need an operator's attention. */

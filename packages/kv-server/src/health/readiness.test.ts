@@ -1,11 +1,8 @@
 import { MemoryLogStore, VirtualClock } from '@seaworthy/core/testing';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
 
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
-import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { FakeNode } from '../testing/fake-node.ts';
-import { isLevelDue } from './is-level-due.ts';
 import { MonitoredLogStore } from './monitored-log-store.ts';
 import { NodeMonitor } from './node-monitor.ts';
 
@@ -49,20 +46,5 @@ describe('readiness', () => {
     expect(failing()).toEqual([]);
     monitor.isLevelDue = () => true;
     expect(failing()).toEqual([]);
-  });
-});
-
-describe('the feature level', () => {
-  const settings = INITIAL_SETTINGS;
-
-  it('is due to rise unless a member runs an older release', () => {
-    expect(isLevelDue({ level: 2, settings }, NEWEST_LEVEL, settings)).toBe(true);
-    expect(isLevelDue({ level: 2, settings }, 2, settings)).toBe(false);
-  });
-
-  it('still counts as due until the settings that need the new level are in force', () => {
-    const own = { ...settings, maxTransactionKeys: 50_000 };
-    expect(isLevelDue({ level: NEWEST_LEVEL, settings }, NEWEST_LEVEL, own)).toBe(true);
-    expect(isLevelDue({ level: NEWEST_LEVEL, settings: own }, NEWEST_LEVEL, own)).toBe(false);
   });
 });

@@ -1,11 +1,10 @@
 import type { Action, Operation, Reply, Transaction } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
+import { rulesAt } from './level-rules.ts';
 import { Refused } from './refused.ts';
 import { refusal } from './replies.ts';
 
-/** The feature level from which alarms can be activated. */
-export const ALARM_LEVEL = 5;
 /** The most alarms that can be active. */
 export const MAX_ALARMS = 256;
 
@@ -50,7 +49,7 @@ export class Alarms {
 
   /** Activates or disarms an alarm, or throws {@link Refused}. */
   set({ kind, member }: Alarm, isActive: boolean, level: number, maxAlarms: number = MAX_ALARMS): void {
-    if (level < ALARM_LEVEL)
+    if (!rulesAt(level).hasAlarms)
       throw new Refused('upgrade_incomplete', 'alarms wait until all members know them');
     const others = this.#all.filter((alarm) => alarm.kind !== kind || alarm.member !== member);
     if (isActive && others.length >= maxAlarms)

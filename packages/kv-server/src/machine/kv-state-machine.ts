@@ -6,7 +6,7 @@ import type { Answer, Reply, Transaction } from '@seaworthy/client/wire';
 import { Access } from './access/access.ts';
 import { whyCommandRefused, whyChangeRefused } from './access/admit.ts';
 import { decodeAccess, isAccessCommand } from './access/changes.ts';
-import { decodeSender, isSender, SENDER_LEVEL, type Sender } from './access/sender.ts';
+import { decodeSender, isSender, type Sender } from './access/sender.ts';
 import { Alarms } from './alarms.ts';
 import type { Capacities } from './capacities.ts';
 import { changeKey } from './change-key.ts';
@@ -32,6 +32,7 @@ import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { renumber } from './keys/renumber.ts';
 import { Leases } from './leases/leases.ts';
+import { rulesAt, type LevelRules } from './level-rules.ts';
 import { readKey } from './read-key.ts';
 import { refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
@@ -66,6 +67,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   #alarms = new Alarms();
   #marks = new HistoryCheckpoints();
   #level = 1;
+  #rules: LevelRules = rulesAt(1);
   #keepsOrder = false;
   #logTime = 0;
   #lastIndex = 0;
@@ -82,6 +84,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   /** @internal Called at a checkpoint, which is an entry at which all replicas compute a digest of their state. */
   onCheckpoint: (index: number) => void = () => undefined;
 
+  /** @internal Called when an entry or a snapshot has set the feature level. */
+  onLevel: () => void = () => undefined;
   /** @internal Called after entries were applied. */
   onApplied: () => void = () => undefined;
   /** @internal The bytes of the entries that this process has applied. */
@@ -265,7 +269,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#access = restored.access;
       this.#alarms = new Alarms(restored.alarms);
       this.#marks = new HistoryCheckpoints(restored.marks);
-      this.#level = restored.level;
+      this.#setLevel(restored.level);
       this.#keepsOrder = restored.keepsOrder;
       this.#logTime = restored.logTime;
       this.#lastIndex = restored.lastIndex;
@@ -320,18 +324,18 @@ export class KvStateMachine implements StateMachine<Replies> {
     const bounds = boundsOf(data);
     if (bounds === null)
       return [unreadable(index, this.#level, new WireError('invalid_request', 'the batch is malformed'))];
+    const { hasTraces, checksSenders, limitsWork } = this.#rules;
     const replies: Reply[] = [];
-    const first = this.#level > 2 && isTraces(data, bounds[0] as number) ? 2 : 0;
-    const namesSenders = this.#level >= SENDER_LEVEL;
+    const first = hasTraces && isTraces(data, bounds[0] as number) ? 2 : 0;
     let sender: Sender | null = null;
     for (let at = first; at < bounds.length; at += 2) {
       const start = bounds[at] as number;
       const end = bounds[at + 1] as number;
-      if (namesSenders && isSender(data, start)) sender = decodeSender(index, data, start, end);
+      if (checksSenders && isSender(data, start)) sender = decodeSender(index, data, start, end);
       else if (sender !== null && isAccessCommand(data, start))
         replies.push(this.#applyAccess(index, data.subarray(start, end), sender));
       else replies.push(this.#applyCommand(index, data, start, end, sender));
-      if (mayCopyValues(data[start], this.#level)) this.#limitMemory();
+      if (limitsWork && mayCopyValues(data[start])) this.#limitMemory();
     }
     this.#limitMemory();
     return replies;
@@ -359,7 +363,7 @@ export class KvStateMachine implements StateMachine<Replies> {
    */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
-    if (this.#level > 1) limitHistory(this.#store, this.#settings);
+    if (this.#rules.keepsHistory) limitHistory(this.#store, this.#settings);
   }
 
   #applyCommand(index: number, data: Uint8Array, start: number, end: number, sender: Sender | null): Reply {
@@ -382,7 +386,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#logTime = Math.max(this.#logTime, time);
     const now = this.#logTime;
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
-    if (this.#level === 1 || time === 0) return;
+    if (!this.#rules.keepsHistory || time === 0) return;
     if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level);
     if (now < this.#marks.dueAt) return;
     const old = this.#marks.advance(now, this.revision, historyMsOf(this.#settings));
@@ -411,7 +415,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       return unreadable(index, this.#level, new WireError('invalid_request', 'a change of access'));
     if ('refused' in wanted) return refusal('invalid_request', wanted.refused);
     const { change, time } = wanted;
-    if (this.#level < 3)
+    if (!this.#rules.hasAccessControl)
       return refusal('upgrade_incomplete', 'access control waits until all members know it');
     this.#advance(time);
     const refused = whyChangeRefused(this, wanted, sender);
@@ -429,9 +433,15 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   #applyLevel(index: number, level: number): Reply {
     checkLevel(index, level);
-    if (this.#level === 1 && level > 1) this.#store.keepHistory();
-    this.#level = Math.max(this.#level, level);
+    if (!this.#rules.keepsHistory && rulesAt(level).keepsHistory) this.#store.keepHistory();
+    this.#setLevel(Math.max(this.#level, level));
     return success(this.revision);
+  }
+
+  #setLevel(level: number): void {
+    this.#level = level;
+    this.#rules = rulesAt(level);
+    this.onLevel();
   }
 
   #applySuccession(index: number, { floor: wanted, committed }: Succession): Reply {
@@ -492,7 +502,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   #transact(index: number, { body, time }: CommandReader): Reply {
-    if (this.#level === 1)
+    if (!this.#rules.hasTransactions)
       return refusal('upgrade_incomplete', 'transactions wait until all members know them');
     let transaction: Transaction;
     try {

@@ -3,8 +3,8 @@ import type { Answer } from '@seaworthy/client/wire';
 import type { KeyValueStore } from './keys/key-value-store.ts';
 
 /**
- * The answer to a `get`. Its field `session` is reused for the key's lease id plus one. The offset is needed because
- * older servers always send 0 in that field, whatever lease the key has.
+ * The answer to a `get`. Its field `session` is reused for the key's lease id plus one. In the protocol, 0 in that
+ * field means that the lease is not reported.
  */
 export function readKey(store: KeyValueStore, key: Uint8Array): Answer {
   const location = store.currentLocationOf(key);

@@ -7,6 +7,7 @@ import {
 } from '@seaworthy/client/wire';
 
 import { UnreadableEntryError } from './entries/level.ts';
+import { rulesAt } from './level-rules.ts';
 import { Refused, type RefusalDetails } from './refused.ts';
 
 /** Converts a `Refused` or a `WireError` to a reply; rethrows any other error. */
@@ -22,12 +23,11 @@ export function refusal(code: ErrorCode, message: string, details?: RefusalDetai
 
 /**
  * Handles the entry at `index`, which cannot be decoded. The APIs reject malformed commands, so such an entry must come
- * from another release. The first release refused such an entry and continued, so at feature level 1 this function
- * returns a refusal too. At higher levels, it throws.
+ * from another release. Throws, unless the rules of `level` refuse such an entry and continue.
  */
 export function unreadable(index: number, level: number, error: unknown): Reply {
   if (!(error instanceof WireError)) throw error;
-  if (level === 1) return refusal(error.code, error.message);
+  if (!rulesAt(level).stopsAtUnreadable) return refusal(error.code, error.message);
   throw new UnreadableEntryError(index, error.message);
 }
 

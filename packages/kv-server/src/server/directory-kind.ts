@@ -47,7 +47,7 @@ async function otherKindOf(sample: StorageSample): Promise<keyof typeof OTHERS |
   if (identity.clusterId.startsWith(CLUSTER_ID_PREFIX))
     return (await hasServerData(sample)) === true ? null : 'replica';
   if (note === 'unreadable' || (note !== null && isMemberRecord(note))) return null;
-  // If the data is inconclusive, a missing note indicates a server, because release 0.1.0 of the server wrote no note.
+  // If the data is inconclusive, a missing note indicates a server, because only a server's data can lack one.
   return ((await hasServerData(sample)) ?? note === null) ? null : 'program';
 }
 

@@ -24,7 +24,7 @@ export function handshakeOf(
   return {
     node: node?.id ?? id,
     cluster: clusterId,
-    // A cluster that release 0.1.0 formed has an empty identity, which is omitted.
+    // A cluster that was adopted from legacy data has an empty identity, which is omitted.
     ...(identity === '' ? {} : { identity }),
     ...(floor === 0 ? {} : { floor }),
     memberUrls: voters.flatMap((voter) => (voter === node?.id ? [] : (findUrl(voter) ?? []))),

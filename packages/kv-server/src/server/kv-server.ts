@@ -22,7 +22,6 @@ import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { Conditions } from '../health/conditions.ts';
-import { isLevelDue } from '../health/is-level-due.ts';
 import { LoopDelay } from '../health/loop-delay.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
@@ -30,7 +29,7 @@ import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
 import { ReadMonitor } from '../health/read-monitor.ts';
 import type { ServerStatus } from '../health/status.ts';
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { NEWEST_LEVEL, SERVING_LEVEL } from '../machine/entries/level.ts';
 import { KvStateMachine, type Replies } from '../machine/kv-state-machine.ts';
 import { Accounts } from '../service/auth/accounts.ts';
 import { RootCreator } from '../service/auth/root-creator.ts';
@@ -144,7 +143,7 @@ export class KvServer {
         ? null
         : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
     this.#monitor.awaitsRoot = () => this.#service.privileges.guard.awaitsUsers;
-    this.#monitor.isLevelDue = () => isLevelDue(stateMachine, this.#member.possibleLevel, settings);
+    this.#monitor.isLevelDue = () => stateMachine.level < Math.max(SERVING_LEVEL, this.#member.possibleLevel);
     this.#native = new NativeApi({
       service: this.#service,
       clock,
@@ -293,7 +292,7 @@ export class KvServer {
       traits: {
         release: VERSION,
         newestLevel: NEWEST_LEVEL,
-        level: () => this.#stateMachine.level,
+        level: () => Math.max(SERVING_LEVEL, this.#stateMachine.level),
         clientUrl: () => this.clientUrl,
         report: (since) =>
           reportNode({ monitor, service: this.#service, machine: this.#stateMachine }, since),

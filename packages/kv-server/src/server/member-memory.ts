@@ -101,7 +101,7 @@ export class MemberMemory {
     if (node === null || transport === null) return { counted: [], tooSmall: [], unmet: [] };
     const { configuration } = node.status();
     const others = membersOf(configuration).filter((id) => id !== node.id && roleOfUnstarted(id) === null);
-    // A member of an earlier release reports nothing, and is assumed to be no smaller than the rest.
+    // A member that does not know its memory reports nothing, and is assumed to be no smaller than the rest.
     const reported = others.flatMap((id) => {
       const fact = transport.peerFacts(id)?.[MEMORY_FACT] ?? '';
       return /^\d{1,15}$/.test(fact) ? { id, stateMemory: Number(fact) } : [];

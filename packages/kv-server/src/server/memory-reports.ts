@@ -63,7 +63,7 @@ export class MemoryReports {
     this.#repeatAt = now + REPEAT_MS;
     const others = membersOf(node.status().configuration).filter((id) => id !== node.id);
     const addresses = others.flatMap((id) => network.addressOf(id) ?? []);
-    // Members of earlier releases refuse the request.
+    // A member that misses the report gets the next one.
     void Promise.allSettled(addresses.map((address) => network.ask(address, { ask: MEMORY_FACT, bytes })));
   }
 }

@@ -109,6 +109,5 @@ export async function pauseMembers(
   const addresses = responsive.flatMap(({ id }) => network.addressOf(id) ?? []);
   const pauseMs = Math.min(3 * peerTimeoutsFor(electionTimeoutMs).roundTripMs, MAX_PAUSE_MS);
   const paused = addresses.map((address) => network.ask(address, { ask: PAUSE }, pauseMs));
-  // Members of earlier releases refuse the request.
   await within(clock, pauseMs, Promise.allSettled([service.handoverGate.close(node.id, pauseMs), ...paused]));
 }

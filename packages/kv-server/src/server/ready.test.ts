@@ -1,17 +1,28 @@
 import { connect } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 
-import { type Clock, nodeId, systemClock, systemRandom } from '@seaworthy/core';
+import { type Clock, nodeId, systemClock, systemRandom, type Transport } from '@seaworthy/core';
 import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
-import { NEWEST_LEVEL } from '../machine/entries/level.ts';
+import { NEWEST_LEVEL, SERVING_LEVEL } from '../machine/entries/level.ts';
 import { ServerCluster } from '../testing/server-cluster.ts';
 
 const DELAY_MS = 123_456;
 const [SERVING, NOT_SERVING] = [1, 2];
 
 let cluster: ServerCluster;
+
+/** Hides that a transport can ask questions, so that the members are defined by the options alone. */
+function withoutQuestions(transport: Transport): Transport {
+  return new Proxy(transport, {
+    has: (target, name) => name !== 'ask' && name in target,
+    get: (target, name) => {
+      const member: unknown = Reflect.get(target, name);
+      return typeof member === 'function' ? (member.bind(target) as unknown) : member;
+    },
+  });
+}
 
 beforeEach(async () => {
   cluster = await ServerCluster.create();
@@ -29,20 +40,17 @@ it('`ready` resolves on each member of a new cluster once that member offers eve
   expect(levels).toEqual([NEWEST_LEVEL, NEWEST_LEVEL, NEWEST_LEVEL]);
 });
 
-it('`ready` resolves even if members on an older release keep the feature level from rising', async () => {
+it('a cluster reaches the serving level although one of its members has never connected', async () => {
   const network = new MemoryNetwork({ clock: systemClock, random: systemRandom });
   const members = new Map(['n1', 'n2', 'n3'].map((name) => [name, { host: `${name}.invalid`, port: 7500 }]));
   const start = (name: string) =>
     cluster.start(name, {
       members,
-      createTransport: (hooks) => {
-        const facts = () => ({ ...hooks?.facts(), level: '3' });
-        return network.transport(nodeId(name), { ...hooks, facts, address: `${name}.invalid:7500` });
-      },
+      createTransport: () => withoutQuestions(network.transport(nodeId(name))),
     });
-  const servers = await Promise.all([...members.keys()].map(start));
+  const servers = await Promise.all(['n1', 'n2'].map(start));
   const levels = await Promise.all(servers.map((server) => server.ready().then(() => server.featureLevel)));
-  expect(levels).toEqual([3, 3, 3]);
+  expect(levels).toEqual([SERVING_LEVEL, SERVING_LEVEL]);
 });
 
 it('`ready` resolves only once the user root exists, because clients are refused until then', async () => {

@@ -9,7 +9,7 @@ import { RateLimiter } from '../admission/rate-limiter.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/request-memory.ts';
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/semaphore.ts';
-import { SENDER_LEVEL, type Sender } from '../machine/access/sender.ts';
+import type { Sender } from '../machine/access/sender.ts';
 import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
@@ -26,6 +26,7 @@ import { whyTooLong } from './command-length.ts';
 import { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
 import { LeaderTasks } from './leader/leader-tasks.ts';
+import { LevelGate } from './level-gate.ts';
 import { WriteBatcher, type Proposals, type WritesDone } from './write-batcher.ts';
 import { costOf, costOfCas, NO_COST, sizeOf, type WriteCost } from './write-cost.ts';
 import { Reads, type Read } from './read.ts';
@@ -76,6 +77,7 @@ export class KvService {
   readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
   readonly #leaderTasks: LeaderTasks;
+  readonly #levelGate: LevelGate;
   /** @internal */
   readonly watchService: WatchService;
   /** @internal */
@@ -108,6 +110,12 @@ export class KvService {
     this.memoryGuard = new MemoryGuard(options);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.handoverGate = new HandoverGate(options.clock);
+    this.#levelGate = new LevelGate({
+      clock: options.clock,
+      stateMachine: options.stateMachine,
+      whyLeaderless: () => (this.#leader === null ? notLeading(null, options.findUrl) : null),
+      inOrder: (run) => this.together(run),
+    });
     this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
       this.#write('close-session', tick, done, TRUSTED),
     );
@@ -115,6 +123,7 @@ export class KvService {
     this.#tracer = options.tracer ?? null;
     const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
+      whenServing: (respond, run) => this.#whenServing(respond, run),
       canCatchUp: () => this.#leader !== null && !this.#leaderTasks.isSettled,
       follows: () => !this.#leads && this.#leader !== null,
       write: (entry, respond, sender) => {
@@ -151,7 +160,7 @@ export class KvService {
 
   /** The number of requests that are waiting for their answers. */
   get inFlight(): number {
-    return this.#batcher.inFlight;
+    return this.#batcher.inFlight + this.#levelGate.waiting;
   }
 
   /** @internal */
@@ -248,10 +257,35 @@ export class KvService {
     const credit = client?.credit;
     if (credit !== undefined)
       respond = this.bulkThrottle.follow(credit, this.#request, encoded.length, isLightClient, respond);
+    if (this.#levelGate.isOpen) this.#dispatch(op, encoded, respond, context);
+    else this.#awaitLevel(op, encoded, respond, context);
+  }
+
+  /** Handles an admitted command that arrives before the cluster has reached the level at which it serves. */
+  #awaitLevel(op: Operation, encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
+    // A single key is read in the same way at every level, so the read waits only to stay behind earlier requests.
+    if (op === 'get' && this.#levelGate.waiting === 0) return this.#dispatch(op, encoded, respond, context);
+    const isRead = op === 'get' || op === 'query' || op === 'watch';
+    const redirect = isRead ? null : this.#whyNoWrites(context.forwardWrites ?? false);
+    if (redirect !== null) return this.#refuse(respond, redirect);
+    this.#whenServing(respond, () => {
+      this.#request.read(encoded);
+      this.#dispatch(op, encoded, respond, context);
+    });
+  }
+
+  #whenServing(respond: ReplyCallback, run: () => void): void {
+    const closed = this.#whyClosed();
+    if (closed !== null) return this.#refuse(respond, closed);
+    this.#levelGate.pass((why) => (why === null ? run() : this.#refuse(respond, why)));
+  }
+
+  /** Carries out the command that `#request` has just read. */
+  #dispatch(op: Operation, encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
     switch (op) {
       case 'get': {
         const { key, isSerializable } = this.#request;
-        const { delaysGets = false, isCancelled, gate } = context;
+        const { caller, delaysGets = false, isCancelled, gate } = context;
         const whenWritable = delaysGets ? context.whenWritable : undefined;
         const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded, gate };
         if (isSerializable) this.#reads.answer(read);
@@ -296,7 +330,7 @@ export class KvService {
     return null;
   }
 
-  /** Executes the operations of feature level 2, which have a body. */
+  /** Executes the operations that have a body. */
   #handleBody(
     op: 'txn' | 'query' | 'watch',
     encoded: Uint8Array,
@@ -330,12 +364,8 @@ export class KvService {
   }
 
   #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array, isWide = false): BodyRequest {
-    const { findUrl, stateMachine } = this.#options;
-    // A server without a leader may be waiting to be added, and then does not know the cluster's feature
-    // level.
-    if (stateMachine.level === 1 && this.#leader === null)
-      return { op: 'refused', refusal: notLeading(null, findUrl) };
-    return readBody(op, body, this.limits, stateMachine, isWide);
+    const why = this.#levelGate.whyRefused();
+    return why === null ? readBody(op, body, this.limits, isWide) : { op: 'refused', refusal: why };
   }
 
   #takeCopying(
@@ -431,6 +461,7 @@ export class KvService {
   /** Refuses new requests from now on. Requests in flight continue. */
   refuseNew(): void {
     this.#stopping = true;
+    this.#levelGate.release(this.#whyClosed());
     this.handoverGate.open();
     this.#stopTimers();
     this.watchService.watches.close();
@@ -480,13 +511,11 @@ export class KvService {
     cost = NO_COST,
     sender?: Sender,
   ): void {
-    const { level } = this.#options.stateMachine;
     if (this.#guard.isOn) stampChecked(encoded);
     // A session's id is derived from the entry that opens it, so that entry must hold nothing else.
     const entry = op === 'open-session' ? 'own' : 'shared';
-    const trace = entry === 'shared' && level > 2 ? this.#tracer?.contextOf(encoded) : undefined;
-    const named = level >= SENDER_LEVEL ? sender : undefined;
-    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);
+    const trace = entry === 'shared' ? this.#tracer?.contextOf(encoded) : undefined;
+    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, sender);
   }
 
   #onRole(node: KvNode, role: Role, leader: NodeId | null): void {
@@ -494,6 +523,7 @@ export class KvService {
     this.#leader = leader;
     this.startup.hasHadLeader ||= leader !== null;
     this.watchService.watches.follow(leader !== null);
+    if (leader === null) this.#levelGate.release(notLeading(null, this.#options.findUrl));
     this.#leaderTasks.stop();
     if (this.#leads) this.#leaderTasks.start(node);
     // This must come last, because the writes that were held back need the new leader's log time.

@@ -12,6 +12,7 @@ import {
 } from '@seaworthy/core';
 import { configuration } from '@seaworthy/core/internal';
 
+import { encodeLevel, SERVING_LEVEL } from '../machine/entries/level.ts';
 import type { KvStateMachine, Replies } from '../machine/kv-state-machine.ts';
 import type { KvNode } from '../service/kv-node.ts';
 
@@ -84,6 +85,12 @@ export class FakeNode implements KvNode {
 
   emit(event: NodeEvent): void {
     for (const listener of this.#listeners) listener(event);
+  }
+
+  /** Raises the feature level at once, as if another leader had done so earlier. */
+  raiseLevel(): void {
+    const data = encodeLevel(SERVING_LEVEL);
+    this.#machine.apply([{ index: logIndex(++this.index), term: term(1), kind: 'command', data }]);
   }
 
   /** Releases all proposals and reads that were held. */

@@ -11,7 +11,7 @@ export function running(id: string, last: number, more: Partial<ServerStatus> = 
   const status: ServerStatus = {
     node: id,
     cluster: 'local',
-    version: '0.1.0',
+    version: '1.2.3',
     role: id === 'n1' ? 'leader' : 'follower',
     term: 2,
     leader: 'n1',

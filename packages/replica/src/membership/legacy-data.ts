@@ -1,7 +1,7 @@
-// The one place that reads old membership data. Release 0.1.0 took its members from flags, so its directories have a log
-// but no member record. Such a directory gets a record at its first start, and is an ordinary directory from then on.
-// The only trace is an empty cluster identity: each member adopts its data alone, so the members cannot choose a random
-// identity together.
+// The one place that reads old membership data. Release 0.1.0 took its members from flags, so its directories have a
+// log but no member record. Such a directory gets a record at its first start, and is an ordinary directory from then
+// on. The only trace is an empty cluster identity: each member adopts its data alone, so the members cannot choose a
+// random identity together.
 import type { Configuration, NodeId, Random } from '@seaworthy/core';
 
 import { MembershipError } from './errors.ts';

@@ -45,10 +45,7 @@ export function refusalFor(error: RaftError): MembershipError {
   }
 }
 
-/**
- * The rejection message for a peer whose release does not support the cluster's level. A replica searches warnings for
- * this text, including warnings that are caused by members of other releases.
- */
+/** The rejection message for a peer whose release does not support the cluster's level. */
 export function releaseTooOld(peer: string): string {
   return `the cluster uses what the release of ${peer} does not know; start ${peer} with a newer release`;
 }

@@ -10,12 +10,12 @@ export const SERVICE_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'kv-server/src/service/kv-service.ts',
-        find: '    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);',
+        find: '    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, sender);',
         replace: `    if (this.#node?.status().role === 'leader' && (op === 'put' || op === 'append')) {
       respond({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
       respond = () => undefined;
     }
-    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);`,
+    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, sender);`,
       },
     ],
   },

@@ -127,8 +127,8 @@ export const PRODUCT_REGRESSIONS: readonly Regression[] = [
     what: 'a node without data takes the id of a founder after its empty log was repaired',
     edits: [
       {
-        file: `${MEMBERSHIP}/load-identity.ts`,
-        find: ' || (stored.isRepairedToNothing && record.hasWaited)',
+        file: `${MEMBERSHIP}/legacy-data.ts`,
+        find: ' && !(stored.isRepairedToNothing && record.hasWaited)',
         replace: '',
       },
     ],

@@ -19,13 +19,13 @@ export const MUTANTS = {
     edits: [
       {
         file: 'kv-server/src/service/kv-service.ts',
-        find: '    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);',
+        find: '    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, sender);',
         replace: `
     if (this.#leads && (op === 'put' || op === 'append')) {
       respond({ ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0 } });
       respond = () => undefined;
     }
-    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, named);`,
+    this.#batcher.write(encoded, respond, isLightClient, entry, cost, trace, sender);`,
       },
     ],
   },

@@ -1,7 +1,7 @@
 import type { Action } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { Hono } from 'hono';
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
 import { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
@@ -70,15 +70,6 @@ it('the store keeps alarms in snapshots, but clears them when it is restored fro
   expect(copy.alarms.all).toEqual([{ kind: 'CORRUPT', member: '5' }]);
   copy.succeed(100, true);
   expect(copy.alarms.all).toEqual([]);
-});
-
-it("the server refuses to raise an alarm while the cluster's feature level is too old for alarms", async () => {
-  const { store, ask, get } = setUp();
-  vi.spyOn(store.machine, 'level', 'get').mockReturnValue(4);
-  const { lastIndex } = store.machine;
-  await expect(ask('ACTIVATE', 'NOSPACE')).rejects.toThrow('etcdserver: not capable');
-  expect(store.machine.lastIndex).toBe(lastIndex);
-  expect(await get('/version')).toContain('"etcdserver":"3.4.31"');
 });
 
 it('/health fails while no majority confirms a read, unless the caller asks for a serializable check', async () => {

@@ -1,10 +1,9 @@
-import { ALARM_LEVEL, type Alarm } from '../../machine/alarms.ts';
+import type { Alarm } from '../../machine/alarms.ts';
 import { probeRead } from '../../service/probe-read.ts';
 import type { Message } from '../grpc/message-type.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { asEtcd } from './cluster.ts';
-import { etcdError } from './errors.ts';
 import { ALARM_ACTIONS, ALARM_KINDS, type alarmRequest } from './messages.ts';
 import type { EtcdStore } from './store.ts';
 
@@ -53,8 +52,6 @@ export class EtcdAlarms {
     await asEtcd(store, call, () => service.privileges.catchUp());
     if (!isActive && !machine.alarms.all.some((each) => each.kind === kind && each.member === alarm.member))
       return [];
-    // A member of an older release could not read the log entry, and would stop.
-    if (machine.level < ALARM_LEVEL) throw etcdError('failedPrecondition', 'not capable');
     const change = { do: 'set-alarm', alarm, isActive } as const;
     await asEtcd(store, call, () => service.privileges.request(call.caller, change));
     return [alarm];

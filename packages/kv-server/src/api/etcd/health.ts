@@ -3,7 +3,7 @@ import type { Hono } from 'hono';
 import type { Check } from '../../health/status.ts';
 import { probeRead } from '../../service/probe-read.ts';
 import { NOT_CURRENT } from '../../service/refusals.ts';
-import { etcdVersionsAt } from '../../version.ts';
+import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../../version.ts';
 import type { EtcdAlarms } from './alarms.ts';
 import type { EtcdStore } from './store.ts';
 
@@ -35,11 +35,14 @@ export class EtcdHealth {
   }
 
   addRoutes(app: Pick<Hono, 'get'>): void {
-    const { store, alarms, isVoter } = this.#options;
-    app.get('/version', () => {
-      const { server, cluster } = etcdVersionsAt(store.machine.level);
-      return Response.json({ etcdserver: server, etcdcluster: cluster, storage: cluster });
-    });
+    const { alarms, isVoter } = this.#options;
+    app.get('/version', () =>
+      Response.json({
+        etcdserver: ETCD_VERSION,
+        etcdcluster: ETCD_CLUSTER_VERSION,
+        storage: ETCD_CLUSTER_VERSION,
+      }),
+    );
     app.get('/health', async ({ req }) => {
       const reason = await this.#whyUnhealthy(
         req.queries('exclude') ?? [],

@@ -1,5 +1,6 @@
 import { encodeTransaction, type Answer, type Outcome, type Transaction } from '@seaworthy/client/wire';
 
+import { SERVING_LEVEL } from '../../machine/entries/level.ts';
 import { isLong } from '../grpc/long-message.ts';
 import {
   pastDeadline,
@@ -96,9 +97,10 @@ function startRange(
   responder: Responder<messages.RangeResponse>,
 ): void {
   checkRange(request);
-  // A server at feature level 1 may be empty and waiting to be added. It would answer a `get` from its empty store,
-  // whereas a query waits.
-  if (!isPlainGet(request) || store.machine.level < 2) return forward(range(store, request, call), responder);
+  // A server below the serving level may be empty and waiting to be added. It would answer a `get` from its empty
+  // store, whereas a query waits.
+  if (!isPlainGet(request) || store.machine.level < SERVING_LEVEL)
+    return forward(range(store, request, call), responder);
   const { key, serializable } = request;
   store.start(
     { op: 'get', key, serializable },

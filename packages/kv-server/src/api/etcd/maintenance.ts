@@ -4,7 +4,7 @@ import type { Outcome } from '@seaworthy/client/wire';
 
 import type { ServerStatus } from '../../health/status.ts';
 import type { Backups } from '../../service/backups.ts';
-import { etcdVersionsAt } from '../../version.ts';
+import { ETCD_CLUSTER_VERSION, ETCD_VERSION } from '../../version.ts';
 import { finite, stream, unary, type CallContext, type Method } from '../grpc/method.ts';
 import { only } from '../shared/store-calls.ts';
 import type { EtcdAlarms } from './alarms.ts';
@@ -44,11 +44,10 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
           ({ kind, member }) => `${member === '0' ? '' : `memberID:${member} `}alarm:${kind} `,
         ),
       ];
-      const versions = etcdVersionsAt(machine.level);
       return {
         header: store.header(),
-        version: versions.server,
-        storageVersion: versions.cluster,
+        version: ETCD_VERSION,
+        storageVersion: ETCD_CLUSTER_VERSION,
         downgradeInfo: {},
         dbSizeQuota: machine.quotaBytes,
         dbSize: machine.heldBytes,
@@ -81,7 +80,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
         if (messages.DOWNGRADE_ACTIONS[action] === 'CANCEL')
           return {
             header: store.header(),
-            version: etcdVersionsAt(machine.level).cluster.replace(/\.0$/, ''),
+            version: ETCD_CLUSTER_VERSION.replace(/\.0$/, ''),
           };
         const isVersion = /^\d+\.\d+(?:\.\d+)?$/.test(version);
         throw etcdError(
@@ -120,7 +119,7 @@ export function maintenanceMethods(options: MaintenanceOptions): Readonly<Record
             store.clock,
           )) {
             if (!isWanted) return;
-            outgoing.send({ header: store.header(), blob, version: etcdVersionsAt(machine.level).cluster });
+            outgoing.send({ header: store.header(), blob, version: ETCD_CLUSTER_VERSION });
             // Backpressure: wait for the client to read before sending the next chunk.
             await new Promise<void>((resolve) => call.whenWritable(() => resolve()));
           }

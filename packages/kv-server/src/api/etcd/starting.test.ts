@@ -45,6 +45,7 @@ it('a starting server answers UNAVAILABLE, not "too many requests", if its recov
 
 it('a server that has just recovered its data holds a call that requires a leader until the first election', async () => {
   const { clock, node, service, put } = setUp();
+  node.raiseLevel();
   clock.advance(60_000);
   Object.assign(node, { role: 'follower', leader: null, error: notLeader(null) });
   service.attach(node);

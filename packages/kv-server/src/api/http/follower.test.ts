@@ -21,6 +21,7 @@ function setUp() {
     settings: INITIAL_SETTINGS,
     findUrl: (id) => `http://${id}:7400`,
   });
+  node.raiseLevel();
   service.attach(node);
   node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
   const router = new Router();

@@ -34,7 +34,7 @@ const KEY_ADVICE: readonly (readonly [names: RegExp, advice: string])[] = [
 
 /**
  * Adds a warning to a response if the request has query parameters that its route does not declare. Refusing such
- * parameters would break programs that work with earlier releases.
+ * parameters would break programs that add their own, for example to bypass a cache.
  */
 export async function warnOfIgnoredQuery(
   route: RouteConfig,

@@ -27,7 +27,7 @@ export const memberList = z
     cluster: z.string(),
     identity: z
       .string()
-      .openapi({ description: 'Random id of the cluster; empty for clusters started by release 0.1.0.' }),
+      .openapi({ description: 'Random id of the cluster; empty if the cluster was formed without one.' }),
     leader: z.string().nullable(),
     members: z.array(memberStatus),
   })

@@ -89,13 +89,4 @@ describe('If-Match and If-None-Match', () => {
     expect((await write()).status).toBe(200);
     expect(await write()).toMatchObject({ status: 200, body: { revision: 2 } });
   });
-
-  it('are refused until the cluster is fully upgraded, unless they only create a key', async () => {
-    const { call, machine } = setUp();
-    machine.apply = () => [];
-    expect(await call('PUT', '/v1/kv/a', { value: '2' }, { 'if-match': '"1"' })).toMatchObject({
-      status: 503,
-      body: { code: 'upgrade_incomplete', retryable: true },
-    });
-  });
 });

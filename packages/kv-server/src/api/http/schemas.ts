@@ -31,7 +31,7 @@ export const getQuery = z.strictObject({
   revision: positive.optional().openapi({ description: 'The key as it was at this revision of the store.' }),
 });
 
-/** Unknown parameters are ignored with a warning, for backward compatibility. */
+/** Unknown parameters are ignored with a warning. */
 export const putQuery = z.object({
   lease: positive.optional().openapi({ description: 'The key is deleted when this lease ends.' }),
 });

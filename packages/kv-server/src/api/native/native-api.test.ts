@@ -269,6 +269,7 @@ describe('the native API of a follower', () => {
     const server = await serve(LIMITS, findUrl);
     const follow = (id: string): void =>
       server.node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId(id) });
+    server.node.raiseLevel();
     follow(leader);
     return { ...server, follow };
   };

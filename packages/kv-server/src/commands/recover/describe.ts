@@ -30,7 +30,7 @@ function linesOf(survivor: Survivor): readonly string[] {
   const { damage, isHalfDone } = survivor;
   const facts: readonly (readonly [string, string])[] = [
     ['node', `${name} of cluster ${cluster}`],
-    ['identity', identity === null ? 'unknown' : identity || 'none: started by release 0.1.0'],
+    ['identity', identity === null ? 'unknown' : identity || 'none: the cluster was formed without one'],
     ['member', `${member}, ${roleOf(survivor)}`],
     ['voters', members === null ? 'unknown: only configured by flags' : members.voters.join(', ')],
     ...(members?.learners.length ? [['learners', members.learners.join(', ')] as const] : []),

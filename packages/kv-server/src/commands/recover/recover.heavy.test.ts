@@ -191,7 +191,7 @@ describe('a directory written by the first release, which has no note file,', ()
     await until('the server to reach revision 30', () => servers[1]?.status()?.revision === 30);
     await cluster.stop('n1', 'n2', 'n3');
     await rm(join(directory, 'n2', 'note'));
-    expect((await run(join(directory, 'n2'))).out).toContain('started by release 0.1.0');
+    expect((await run(join(directory, 'n2'))).out).toContain('the cluster was formed without one');
     expect((await run(join(directory, 'n2'), '--yes')).code).toBe(EXIT.ok);
     const alone = await start('n2');
     for (let count = 0; count < 30; count++) expect(await get(alone, `k${count}`)).toBe('kept');

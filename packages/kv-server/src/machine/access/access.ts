@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { SUCCESSION_LEVEL } from '../entries/level.ts';
 
+import { rulesAt, type LevelRules } from '../level-rules.ts';
 import { Refused } from '../refused.ts';
 import {
   isSameRange,
@@ -49,8 +49,6 @@ export type CapturedAccess = z.infer<typeof state>;
  * memory and in the header of each snapshot.
  */
 const MAX_NAMES = 10_000;
-/** Below this feature level, logins count as tokens, and a new login evicts the oldest login of any user. */
-const FAIR_LOGINS_LEVEL = 6;
 
 /** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */
 export class Access {
@@ -150,19 +148,17 @@ export class Access {
     maxNames: number = MAX_NAMES,
   ): void {
     this.#maxNames = maxNames;
-    if (level >= 4 && level < FAIR_LOGINS_LEVEL && change.do === 'add-token') this.#evictTokens(now, level);
+    const rules = rulesAt(level);
+    if (rules.marksLogins && !rules.sharesLoginsFairly && change.do === 'add-token')
+      this.#evictTokens(now, rules);
     if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
-    this.#make(change, now, level);
-    this.#dropExpired(now, level);
+    this.#make(change, now, rules);
+    this.#dropExpired(now, rules);
     this.#revision++;
   }
 
-  /**
-   * Deletes expired tokens. From level 5 on, an expired login is kept until its slot is needed, because etcd's clients
-   * keep using it to renew their leases.
-   */
-  #dropExpired(now: number, level: number): void {
-    if (level >= SUCCESSION_LEVEL) this.#tokens.deleteExpired(now);
+  #dropExpired(now: number, rules: LevelRules): void {
+    if (rules.keepsExpiredLogins) this.#tokens.deleteExpired(now);
     else this.#tokens.deleteAll(({ endsAt }) => endsAt !== null && endsAt <= now);
   }
 
@@ -170,8 +166,8 @@ export class Access {
    * Evicts the oldest login if the number of tokens has reached the limit. Otherwise, a client that logs in for every
    * call could use up all slots and lock out all users.
    */
-  #evictTokens(now: number, level: number): void {
-    if (this.tokens.size >= this.#maxNames) this.#dropExpired(now, level);
+  #evictTokens(now: number, rules: LevelRules): void {
+    if (this.tokens.size >= this.#maxNames) this.#dropExpired(now, rules);
     if (this.tokens.size < this.#maxNames) return;
     const oldest = this.#tokens.oldestLogin();
     if (oldest === undefined) return;
@@ -182,7 +178,7 @@ export class Access {
   #make(
     change: Exclude<AccessChange, { do: 'open-session' | 'set-alarm' }>,
     now: number,
-    level: number,
+    rules: LevelRules,
   ): void {
     switch (change.do) {
       case 'enable':
@@ -235,7 +231,7 @@ export class Access {
         return;
       }
       case 'add-token':
-        return this.#addToken(change, now, level);
+        return this.#addToken(change, now, rules);
       case 'delete-token':
         if (!this.#tokens.delete(change.id))
           throw new Refused('token_not_found', `there is no token ${change.id}`);
@@ -263,12 +259,12 @@ export class Access {
   #addToken(
     { id, user, hash, ttlMs, note, password }: Extract<AccessChange, { do: 'add-token' }>,
     now: number,
-    level: number,
+    rules: LevelRules,
   ): void {
     if (!this.#users.has(user)) throw new Refused('user_not_found', `there is no user ${user}`);
     if (password !== undefined && password !== this.#users.get(user)?.password)
       throw new Refused('unauthenticated', 'the password was changed a moment ago');
-    if (level < FAIR_LOGINS_LEVEL) this.#checkCapacity(this.tokens, id);
+    if (!rules.sharesLoginsFairly) this.#checkCapacity(this.tokens, id);
     else if (password === undefined) {
       this.#tokens.deleteExpired(now);
       this.#checkCapacity(this.tokens, id, this.tokens.size - this.#tokens.loginCount);

@@ -1,16 +1,18 @@
 import { WireError, type CommandReader, type ErrorReply, type Reply } from '@seaworthy/client/wire';
 
 import { UnreadableEntryError } from '../entries/level.ts';
+import { rulesAt } from '../level-rules.ts';
 import { refusal } from '../replies.ts';
 import type { LoggedChange } from './changes.ts';
 import { whyChangeDenied, whyDenied, type JudgedState } from './judge.ts';
 import { LOCKED_OUT, locksOut } from './last-root.ts';
-import { SENDER_LEVEL, type Sender } from './sender.ts';
+import type { Sender } from './sender.ts';
 
 /*
  * Authorizes entries when they are applied. An entry without a sender either comes from the server itself, or was
- * authorized before it was proposed, which is how it works below `SENDER_LEVEL`. A session does not remember these
- * refusals, because the sequence number in the refused command may belong to another user.
+ * authorized before it was proposed, which is how it works without the rule `checksSenders`. A
+ * session does not remember these refusals, because the sequence number in the refused command may belong to another
+ * user.
  */
 
 /**
@@ -45,7 +47,7 @@ export function whyChangeRefused(
 ): Reply | null {
   const { access, logTime, level } = state;
   const { change, isChecked, takesCertificates } = logged;
-  if (level < SENDER_LEVEL) return null;
+  if (!rulesAt(level).checksSenders) return null;
   if (access.isOn && !isChecked) return UNCHECKED;
   const denied = access.isOn && sender !== null ? whyChangeDenied(state, sender, change) : null;
   return replyOf(denied ?? (!takesCertificates && locksOut(access, change, logTime) ? LOCKED_OUT : null));

@@ -1,6 +1,9 @@
 import { COMMAND_HEADER_BYTES, type KeyRange } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
+import { NEWEST_LEVEL } from '../entries/level.ts';
+import { rulesAt } from '../level-rules.ts';
+
 import { alarmSchema } from '../alarms.ts';
 import type { Permission } from './rights.ts';
 
@@ -8,11 +11,6 @@ import type { Permission } from './rights.ts';
 export const MAX_ROLES = 1_000;
 /** The most permissions that one role can have. */
 export const MAX_PERMISSIONS = 10_000;
-
-/** The feature level that introduced `create-root`. */
-export const CREATE_ROOT_LEVEL = 5;
-/** The feature level that introduced the field `strict`. */
-export const STRICT_LEVEL = 6;
 
 const name = z.string().min(1).max(128);
 const base64 = z.base64();
@@ -150,15 +148,15 @@ function inWords({ issues }: z.ZodError): string {
  */
 export function decodeAccess(
   command: Uint8Array,
-  level: number = STRICT_LEVEL,
+  level: number = NEWEST_LEVEL,
 ): LoggedChange | { readonly refused: string } | null {
   const bytes = Buffer.from(command.buffer, command.byteOffset, command.length);
   if (bytes.length < COMMAND_HEADER_BYTES) return null;
   try {
     const parsed = change.safeParse(JSON.parse(bytes.toString('utf8', COMMAND_HEADER_BYTES)));
     const flags = bytes[FLAGS_OFFSET] as number;
-    if (parsed.data?.do === 'create-root' && level < CREATE_ROOT_LEVEL) return null;
-    if (parsed.success && 'strict' in parsed.data && level < STRICT_LEVEL) return null;
+    if (parsed.data?.do === 'create-root' && !rulesAt(level).hasCreateRoot) return null;
+    if (parsed.success && 'strict' in parsed.data && !rulesAt(level).hasStrictAccess) return null;
     if (parsed.success)
       return {
         change: parsed.data,

@@ -1,6 +1,7 @@
 import type { CommandReader, ErrorReply } from '@seaworthy/client/wire';
 
 import type { Leases } from '../leases/leases.ts';
+import { rulesAt } from '../level-rules.ts';
 import { ROOT, type Access } from './access.ts';
 import type { AccessChange } from './changes.ts';
 import { missingFor, type Need } from './needs.ts';
@@ -49,8 +50,7 @@ export function whyChangeDenied(state: JudgedState, sender: Sender, change: Acce
   const { user, by, credential } = sender;
   if (rights.isRoot || (change.do === 'open-session' && change.user === user)) return null;
   if (change.do === 'add-token' && change.user === user && by === 'password') {
-    // Below level 4, a login cannot be distinguished from other tokens.
-    if (change.password !== undefined || state.level < 4) return null;
+    if (change.password !== undefined || !rulesAt(state.level).marksLogins) return null;
   }
   if (change.do === 'set-user' && isOwnPassword(user, change)) {
     // Users may change their own password only if they authenticated with it. Otherwise, the holder of a token or

@@ -1,8 +1,5 @@
 import { UnreadableEntryError } from '../entries/level.ts';
 
-/** The feature level from which entries name their senders, so that rights can be checked when an entry is applied. */
-export const SENDER_LEVEL = 5;
-
 /** The user who sent a command, and how the receiving server authenticated that user. */
 export interface Sender {
   readonly user: string;

@@ -1,27 +1,20 @@
 /**
  * The newest feature level, comparable to etcd's cluster version. A cluster runs at the highest level that all its
- * members support. It uses the operations, settings and snapshot sections of a level only once it has reached that
- * level.
- *
- * - Level 1: single keys.
- * - Level 2: key order, history, transactions, watches and leases.
- * - Level 3: users and their rights.
- * - Level 4: granting a single role or permission, logins, and limits on listing leases.
- * - Level 5: succession, watches from the compacted revision, expired logins that can still renew leases, overhead in
- *   the quota, a limit for answers, checkpoints, and alarms.
- * - Level 6: strict access rules, and a limit on logins that is shared fairly among users. Large changes are no longer
- *   kept at the compacted revision.
+ * members support. `level-rules.ts` says what each level adds.
  */
 export const NEWEST_LEVEL = 6;
+
+/**
+ * The level from which a server takes requests. Every release that can be a peer of this one supports it, so a leader
+ * raises the cluster to this level without asking the members.
+ */
+export const SERVING_LEVEL = 6;
 
 /**
  * The feature level that introduced successions (see `succession.ts`). A succession entry raises the cluster to this
  * level by itself, which is safe because the cluster has only one member at that point.
  */
 export const SUCCESSION_LEVEL = 5;
-
-/** The level from which `apply` enforces the limits of `transactions/limits.ts`. */
-export const WORK_LIMITS_LEVEL = 5;
 
 /**
  * The first byte of an entry that raises the level. The second byte is the new level. Only servers write this

@@ -49,26 +49,11 @@ const settingsSchema = z.strictObject({
   maxTransactionKeys: whole(1).optional(),
 });
 
-/** The fields of feature levels 2 and 5 are optional. */
+/** Old logs lack the fields that feature levels 2 and 5 added, so these are optional. */
 export type Settings = Readonly<z.infer<typeof settingsSchema>>;
 
 /** The defaults for absent fields; all releases must agree on them. */
 export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, quotaBytes: 0 } as const;
-
-/** Reduces the settings to the fields that exist at a feature level. */
-export function settingsAt(level: number, settings: Settings): Settings {
-  if (level >= 5) return settings;
-  const {
-    quotaCountsOverhead: _overhead,
-    maxAnswerMemoryBytes: _answers,
-    historyPoolBytes: _pool,
-    maxTransactionKeys: _keys,
-    ...second
-  } = settings;
-  if (level >= 2) return second;
-  const { historyMs: _ms, historyBytes: _bytes, quotaBytes: _quota, ...first } = second;
-  return first;
-}
 
 /**
  * The settings that apply until the first settings command in a log. These numbers must never change, because different

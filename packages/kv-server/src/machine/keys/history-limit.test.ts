@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { settingsWithin } from '../../admission/memory-budget.ts';
 import { put, Replica } from '../../testing/replica.ts';
-import { DEFAULT_SETTINGS, encodeSettings, settingsAt } from '../entries/settings.ts';
+import { DEFAULT_SETTINGS, encodeSettings } from '../entries/settings.ts';
 
 it('the history borrows half of the free memory, and returns it as the store fills', () => {
   const replica = new Replica(5);
@@ -16,11 +16,10 @@ it('the history borrows half of the free memory, and returns it as the store fil
   expect(store.historyBytes).toBeLessThanOrEqual(5_000);
 });
 
-it('the history borrows no memory if its size is set explicitly, or while some members run an earlier release', () => {
+it('the history borrows no memory if its size is set explicitly', () => {
   const derived = settingsWithin(2 ** 31, DEFAULT_SETTINGS);
   expect(derived.historyPoolBytes).toBe(derived.quotaBytes);
   expect(settingsWithin(2 ** 31, { ...DEFAULT_SETTINGS, historyBytes: 0 })).not.toHaveProperty(
     'historyPoolBytes',
   );
-  expect(Object.keys(settingsAt(4, derived)).join()).not.toMatch(/historyPoolBytes|maxTransactionKeys/);
 });

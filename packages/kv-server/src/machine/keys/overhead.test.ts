@@ -3,7 +3,7 @@ import { logIndex, term } from '@seaworthy/core';
 import { describe, expect, it } from 'vitest';
 
 import { encodeLevel } from '../entries/level.ts';
-import { encodeSettings, INITIAL_SETTINGS, settingsAt, type Settings } from '../entries/settings.ts';
+import { encodeSettings, INITIAL_SETTINGS, type Settings } from '../entries/settings.ts';
 import { KvStateMachine } from '../kv-state-machine.ts';
 import { KEY_OVERHEAD_BYTES, keyOverhead, LEASE_OVERHEAD_BYTES } from './overhead.ts';
 
@@ -27,10 +27,10 @@ function apply(machine: KvStateMachine, data: Uint8Array): Reply {
   return machine.apply([entry])[0]?.[0] as Reply;
 }
 
-function machineWith(settings: Partial<Settings>, level = 5): KvStateMachine {
+function machineWith(settings: Partial<Settings>): KvStateMachine {
   const machine = new KvStateMachine();
-  apply(machine, encodeLevel(level));
-  apply(machine, encodeSettings(settingsAt(level, { ...INITIAL_SETTINGS, ...settings })));
+  apply(machine, encodeLevel(5));
+  apply(machine, encodeSettings({ ...INITIAL_SETTINGS, ...settings }));
   return machine;
 }
 
@@ -59,8 +59,8 @@ describe('a quota that counts overhead', () => {
     expect(machine.store.isFull).toBe(true);
   });
 
-  it('ignores the overhead below feature level 5', () => {
-    const machine = machineWith(settings, 4);
+  it('ignores the overhead under the settings of an old log', () => {
+    const machine = machineWith({ quotaBytes: settings.quotaBytes });
     expect(run(machine, put('a'), put('b'), put('c'), grant(1))).toBe('ok');
     expect(machine.store.quotaUsedBytes).toBe(3);
   });

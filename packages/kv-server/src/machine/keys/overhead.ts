@@ -30,8 +30,8 @@ export function weightOf(key: Uint8Array): number {
 
 /**
  * Whether `count` keys with the given total {@link weightOf} are within `maxTransactionKeys`. Up to a fifth of the
- * limit is allowed regardless of the keys' lengths. By default, a fifth is 10,000 keys, which is the number that
- * release 0.1.0 accepts.
+ * limit is allowed regardless of the keys' lengths. By default, a fifth is 10,000 keys, which is the limit
+ * without that setting.
  */
 export function fits(count: number, weight: number, maxKeys: number): boolean {
   return weight <= maxKeys || 5 * count <= maxKeys;

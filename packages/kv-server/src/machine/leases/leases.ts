@@ -1,6 +1,6 @@
-import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { LeasedKeys } from '../keys/leased-keys.ts';
 import { LEASE_OVERHEAD_BYTES, leasedKeyOverhead } from '../keys/overhead.ts';
+import { rulesAt } from '../level-rules.ts';
 import type { Captured } from '../snapshot/write-snapshot.ts';
 import { captureLeases } from './capture-leases.ts';
 import { Deadlines } from './deadlines.ts';
@@ -155,7 +155,7 @@ export class Leases implements LeasedKeys {
   advance(now: number, level: number): readonly Lease[] {
     for (const lease of this.#untimed) this.renew(lease, now + lease.ttlMs);
     const over: Lease[] = [];
-    let keysLeft = level >= WORK_LIMITS_LEVEL ? MAX_OVER_KEYS : Infinity;
+    let keysLeft = rulesAt(level).limitsWork ? MAX_OVER_KEYS : Infinity;
     for (const lease of this.#ends.dueBy(now, MAX_OVER)) {
       if (keysLeft <= 0) break;
       over.push(lease);

@@ -12,7 +12,8 @@ import { Leases } from '../leases/leases.ts';
 import { REPLY_FORMAT } from '../sessions/reply-format.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import type { RevisionGap } from '../keys/revision-gap.ts';
-import { NEWEST_LEVEL, SUCCESSION_LEVEL } from '../entries/level.ts';
+import { NEWEST_LEVEL } from '../entries/level.ts';
+import { rulesAt } from '../level-rules.ts';
 import { parseSettings, type Settings } from '../entries/settings.ts';
 import {
   FORMAT,
@@ -115,7 +116,7 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
   const leases = new Leases();
   const store = new KeyValueStore(secret, revision, records, leases);
   const more = (name: string, otherwise: number): number => (isFirst ? otherwise : whole(name, fields[name]));
-  const ofLevel5 = (name: string): number => (level >= SUCCESSION_LEVEL ? whole(name, fields[name]) : 0);
+  const bound = (name: string): number => (rulesAt(level).recordsBounds ? whole(name, fields[name]) : 0);
   store.gap = gapIn(fields['gap']);
   leases.take(more('chosenLease', 0));
   const keepsOrder = fields['keepsOrder'] === true;
@@ -133,9 +134,9 @@ function readHeader(type: number, body: Buffer, records: RecordPages, secret: Ha
     settings,
     marks: isFirst ? [] : marksIn(fields['marks']),
     since: more('since', revision),
-    compacted: ofLevel5('compacted'),
-    floor: ofLevel5('floor'),
-    sessionBase: ofLevel5('sessionBase'),
+    compacted: bound('compacted'),
+    floor: bound('floor'),
+    sessionBase: bound('sessionBase'),
     expectedKeys: whole('keys', fields['keys']),
     expectedSessions: whole('sessions', fields['sessions']),
     missingLeases: more('leases', 0),
@@ -239,7 +240,7 @@ function readChange(state: Restoring, body: Buffer): void {
 
 /** Switches from loading the base keys to replaying their changes. */
 function beginHistory({ level, since, compacted, store }: Restoring): void {
-  if (level === 1 || store.keepsHistory) return;
+  if (!rulesAt(level).keepsHistory || store.keepsHistory) return;
   if (compacted > since + 1) throw new SnapshotError(`history begins at ${since}, and not at ${compacted}`);
   store.keepHistory(since);
   if (compacted > since) store.compact(compacted);
@@ -299,12 +300,12 @@ function readEnd(state: Restoring, body: Buffer, checksumBefore: number): void {
 }
 
 /**
- * Whether the store has as many keys as the header says. In release 0.1.0, the version of a key wraps around at its
- * 2^32nd change. The key then vanishes although the header still counts it. In data from that release, one key may
- * therefore be missing for every 2^32 revisions.
+ * Whether the store has as many keys as the header says. At low feature levels, the version of a key may have
+ * wrapped around at its 2^32nd change. The key then vanished although the header still counts it, so one key may be
+ * missing for every 2^32 revisions.
  */
 function hasAllKeys({ store, expectedKeys, level }: Restoring): boolean {
-  const mayHaveWrapped = level < SUCCESSION_LEVEL ? Math.floor(store.revision / 2 ** 32) : 0;
+  const mayHaveWrapped = rulesAt(level).countsKeysExactly ? 0 : Math.floor(store.revision / 2 ** 32);
   return store.size <= expectedKeys && store.size + mayHaveWrapped >= expectedKeys;
 }
 

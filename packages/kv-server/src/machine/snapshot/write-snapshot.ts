@@ -5,7 +5,7 @@ import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import { encodeStoredReply } from './stored-replies.ts';
 import type { CapturedAccess } from '../access/access.ts';
 import type { Alarm } from '../alarms.ts';
-import { SUCCESSION_LEVEL } from '../entries/level.ts';
+import { rulesAt } from '../level-rules.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
 import type { RevisionGap } from '../keys/revision-gap.ts';
 import type { Settings } from '../entries/settings.ts';
@@ -87,7 +87,7 @@ export function* writeState(
     );
     if (writer.isFull) yield writer.take();
   }
-  const type = level === 1 ? RECORD.key : RECORD.leasedKey;
+  const type = rulesAt(level).keepsHistory ? RECORD.leasedKey : RECORD.key;
   for (const location of keys) {
     writer.addKey(type, records.pageAt(location), offsetOf(location));
     if (writer.isFull) yield writer.take();
@@ -110,8 +110,8 @@ export function* writeState(
 function headerOf(state: Captured): unknown {
   const { revision, logTime, lastIndex, settings, keys, sessions, records, leases } = state;
   const first = { revision, logTime, lastIndex, settings, keys, sessions: sessions.length };
-  // At level 1, write the header that members running the first release can read.
-  if (state.level === 1) return { format: FORMAT, version: 1, ...first };
+  const rules = rulesAt(state.level);
+  if (!rules.keepsHistory) return { format: FORMAT, version: 1, ...first };
   const { level, since, marks, chosenLease, keepsOrder, access, compacted, floor, sessionBase } = state;
   const more = {
     level,
@@ -122,7 +122,7 @@ function headerOf(state: Captured): unknown {
     keepsOrder,
     leases: leases.length,
     gap: state.gap,
-    ...(level >= SUCCESSION_LEVEL ? { compacted, floor, sessionBase } : {}),
+    ...(rules.recordsBounds ? { compacted, floor, sessionBase } : {}),
     ...((state.alarms ?? []).length > 0 ? { alarms: state.alarms } : {}),
   };
   return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };

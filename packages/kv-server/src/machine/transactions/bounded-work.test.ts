@@ -7,7 +7,7 @@ import { encodeBatch } from '../entries/batch.ts';
 import { encodeSettings, INITIAL_SETTINGS } from '../entries/settings.ts';
 import { RecordPages } from '../keys/record-pages.ts';
 import { Leases } from '../leases/leases.ts';
-import { MAX_LEASES, whyTooMuchWork } from './limits.ts';
+import { MAX_LEASES } from './limits.ts';
 import { scanCostOf } from './scan-cost.ts';
 
 const ALL: KeyRange = { key: bytes('q'), end: bytes('r') };
@@ -87,19 +87,16 @@ describe('reads of the past', () => {
     expect(query).toMatchObject({ refusal: { code: 'transaction_too_large' } });
   });
 
-  it('are limited before they enter the log if replicas cannot enforce the limit yet', () => {
+  it('are not limited in a log at level 4', () => {
     const replica = withVersions(4, 25_000);
-    const reads = times(1_000, () => get(one('q1'), 1));
-    expect(replica.do(...reads.slice(0, 50))).toHaveLength(50);
-    expect(whyTooMuchWork(only(...reads.slice(0, 50)), replica.machine)).toBeNull();
-    expect(whyTooMuchWork(only(...reads), replica.machine)?.code).toBe('transaction_too_large');
+    expect(replica.do(...times(50, () => get(one('q1'), 1)))).toHaveLength(50);
   });
 });
 
 describe('appends', () => {
   const LARGE = 'x'.repeat(1_000_000);
 
-  it.each([4, 5])('to large values are limited in a transaction at level %i', (level) => {
+  it.each([4, 5])('to large values are limited in a transaction only from level 5 on: level %i', (level) => {
     const replica = new Replica(level);
     replica.do(...times(70, (at) => put(`k${at}`, LARGE)));
     const appends = times(70, (at): Action => ({
@@ -108,9 +105,7 @@ describe('appends', () => {
       value: bytes('y'),
       previous: false,
     }));
-    const code =
-      level === 4 ? whyTooMuchWork(only(...appends), replica.machine)?.code : replica.do(...appends);
-    expect(code).toBe('transaction_too_large');
+    expect(replica.do(...appends) === 'transaction_too_large').toBe(level === 5);
   });
 
   it("in a single entry keep no more copies of a value than the history's size limit allows", () => {
@@ -151,12 +146,12 @@ describe('leases', () => {
   it('are refused once their number has reached the limit', () => {
     const size = vi.spyOn(Leases.prototype, 'size', 'get').mockReturnValue(MAX_LEASES);
     const grant = { do: 'grant', lease: 0, ttlMs: 5 } as const;
-    const codes = [new Replica(5).do(grant), whyTooMuchWork(only(grant), new Replica(4).machine)?.code];
+    const [refused, unlimited] = [5, 4].map((level) => new Replica(level).do(grant));
     const raised = new Replica(5);
     raised.apply(encodeSettings({ ...INITIAL_SETTINGS, maxTransactionKeys: 100_000 }));
     const granted = raised.do(grant);
     size.mockRestore();
-    expect(codes).toEqual(['quota_exceeded', 'quota_exceeded']);
+    expect([refused, unlimited]).toMatchObject(['quota_exceeded', [{ did: 'lease' }]]);
     expect(granted).toMatchObject([{ did: 'lease' }]);
   });
 });

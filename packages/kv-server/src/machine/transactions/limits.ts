@@ -1,13 +1,12 @@
-import { OPERATION_NUMBERS, type Action, type Transaction } from '@seaworthy/client/wire';
+import { OPERATION_NUMBERS, type Action } from '@seaworthy/client/wire';
 
-import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
 import type { Settings } from '../entries/settings.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { Refused } from '../refused.ts';
 
 /*
- * Limits on the work of one transaction, from feature level 5 on. All replicas must refuse the same transactions, so
- * these limits never change.
+ * Limits on the work of one transaction, under the rule `limitsWork`. All replicas must refuse the same transactions,
+ * so these limits never change.
  */
 
 /**
@@ -45,9 +44,6 @@ export function maxLeasesOf(
   return Math.min(MAX_SCALED_LEASES, base * scaleOf(settings));
 }
 
-/** The server's estimate counts the changes of all keys, so it may be this many times too high. */
-const ESTIMATE_MARGIN = 20;
-
 export function tooManyVersions(): Refused {
   return new Refused(
     'transaction_too_large',
@@ -68,31 +64,6 @@ export function tooManyLeases(most: number): Refused {
   });
 }
 
-interface State {
-  readonly level: number;
-  readonly leases: number;
-  readonly store: KeyValueStore;
-}
-
-/**
- * Enforces these limits in advance for a cluster whose replicas do not enforce them yet. The server that receives the
- * request estimates the work from its own state. Returns the reason why the transaction must not enter the log, or null
- * if it may.
- */
-export function whyTooMuchWork(transaction: Transaction, { level, leases, store }: State): Refused | null {
-  if (level >= WORK_LIMITS_LEVEL) return null;
-  const { journal } = store;
-  let [versions, copied] = [0, 0];
-  for (const action of actionsOf(transaction)) {
-    if (action.do === 'grant' && leases >= MAX_LEASES) return tooManyLeases(MAX_LEASES);
-    if (action.do === 'get' && action.revision > 0)
-      versions += journal.end - journal.find(action.revision + 1);
-    copied += copiedBy(action, store);
-  }
-  if (versions > MAX_VERSIONS * ESTIMATE_MARGIN) return tooManyVersions();
-  return copied > MAX_COPIED_BYTES ? tooMuchCopied() : null;
-}
-
 /** The bytes of a stored value that an action would write again. */
 export function copiedBy(action: Action, store: KeyValueStore): number {
   if (action.do !== 'append' && !(action.do === 'put' && action.keeps?.value === true)) return 0;
@@ -104,15 +75,6 @@ export function copiedBy(action: Action, store: KeyValueStore): number {
  * of the entry. An append of one byte leaves a copy of the whole value in the history, and an entry may hold a thousand
  * appends.
  */
-export function mayCopyValues(operation: number | undefined, level: number): boolean {
-  return (
-    level >= WORK_LIMITS_LEVEL &&
-    (operation === OPERATION_NUMBERS.append || operation === OPERATION_NUMBERS.txn)
-  );
-}
-
-function* actionsOf({ then, else: otherwise }: Transaction): Generator<Action, void, undefined> {
-  for (const action of [...then, ...otherwise])
-    if (action.do === 'choose') yield* actionsOf(action);
-    else yield action;
+export function mayCopyValues(operation: number | undefined): boolean {
+  return operation === OPERATION_NUMBERS.append || operation === OPERATION_NUMBERS.txn;
 }

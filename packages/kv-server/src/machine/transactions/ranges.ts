@@ -17,8 +17,8 @@ export interface Budget {
   /** The number of later versions of keys that reads at past revisions may still skip. */
   versions: number;
   /**
-   * Whether all replicas, including those of release 0.1.0, must give the same answer. If so, only keys that exist
-   * count against the budget.
+   * Whether every replica, and every replay of the log, must give the same answer. If so, only keys that exist count
+   * against the budget.
    */
   readonly isReplicated?: boolean;
 }

@@ -1,7 +1,7 @@
 import type { Action, Comparison, KeyItem, Transaction, WrittenOutcome } from '@seaworthy/client/wire';
 
 import type { Capacities } from '../capacities.ts';
-import { WORK_LIMITS_LEVEL } from '../entries/level.ts';
+import { NEWEST_LEVEL } from '../entries/level.ts';
 import type { Settings } from '../entries/settings.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
@@ -9,6 +9,7 @@ import type { ChangeOutcome } from '../keys/change-outcome.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { fits, LEASE_OVERHEAD_BYTES, weightOf } from '../keys/overhead.ts';
 import { isInGap } from '../keys/revision-gap.ts';
+import { rulesAt, type LevelRules } from '../level-rules.ts';
 import { Refused } from '../refused.ts';
 import {
   copiedBy,
@@ -44,8 +45,8 @@ export const MAX_EXCESS_BYTES = 4_194_304;
 const MAX_KEYS_OF_LEASE = 10_000;
 
 /**
- * Only the bytes of a continuation key beyond this length count towards the size of the answer. Release 0.1.0 returns
- * any number of continuation keys up to this length.
+ * Only the bytes of a continuation key beyond this length count towards the size of the answer. Logged transactions
+ * may return any number of continuation keys up to this length.
  */
 const UNCOUNTED_NEXT_BYTES = 4_096;
 
@@ -86,7 +87,7 @@ export class Transactions {
   #maxLeases = 0;
   #copiedBytes = 0;
   #valueBytes = 0;
-  #level = 0;
+  #rules: LevelRules = rulesAt(NEWEST_LEVEL);
   /** The revision to compact to after the commit; 0 for none. */
   #compactTo = 0;
   /** The log time, or null if it is not known. */
@@ -105,11 +106,11 @@ export class Transactions {
   ): TransactionResult {
     this.#now = now;
     this.#valueBytes = settings.valueBytes;
-    this.#level = level;
+    this.#rules = rulesAt(level);
     this.#maxKeys = settings.maxTransactionKeys;
     this.#countedKeys = this.#countedWeight = 0;
     this.#maxLeases = maxLeasesOf(settings, capacities?.leases);
-    const versions = level >= WORK_LIMITS_LEVEL ? MAX_VERSIONS : Infinity;
+    const versions = this.#rules.limitsWork ? MAX_VERSIONS : Infinity;
     this.#budget = { keys: MAX_KEYS, bytes: ANSWER_BYTES, versions, isReplicated: true };
     this.#copiedBytes = 0;
     this.#compactTo = 0;
@@ -124,7 +125,7 @@ export class Transactions {
       this.#store.rollback();
       // A rollback normally makes the chosen lease ids available again. After a long search for a free id, they stay
       // used up instead, because every refused transaction would otherwise repeat the search.
-      if (level < WORK_LIMITS_LEVEL || this.#leases.chosen - chosen <= MAX_KEYS) this.#leases.take(chosen);
+      if (!this.#rules.limitsWork || this.#leases.chosen - chosen <= MAX_KEYS) this.#leases.take(chosen);
       throw error;
     }
   }
@@ -134,7 +135,7 @@ export class Transactions {
     this.#now = now;
     this.#maxKeys = settings.maxTransactionKeys;
     this.#countedKeys = this.#countedWeight = 0;
-    this.#level = Infinity;
+    this.#rules = rulesAt(NEWEST_LEVEL);
     this.#budget = { keys: QUERY_KEYS, bytes: QUERY_BYTES, versions: MAX_VERSIONS };
     return this.#choose(transaction);
   }
@@ -202,14 +203,14 @@ export class Transactions {
    * replica.
    */
   #list(length: number): void {
-    if (this.#level < 4) return;
+    if (!this.#rules.limitsLeaseLists) return;
     if (this.#budget.keys <= 0) this.#takeFromBudget();
     this.#budget.keys -= length;
   }
 
   /**
-   * The amount that listing the keys of a lease takes from the budget. Keys of up to 4 KiB count once, as in release
-   * 0.1.0.
+   * The amount that listing the keys of a lease takes from the budget. Keys of up to 4 KiB count once, because
+   * logged transactions rely on that.
    */
   #lengthOf(lease: Lease | undefined): number {
     if (lease === undefined) return 0;
@@ -250,7 +251,7 @@ export class Transactions {
     this.#checkRevision(action.revision);
     if (action.revision > 0 && this.#budget.versions <= 0) throw tooManyVersions();
     const outcome = readRange(this.#store, action, this.#budget);
-    if (outcome.next !== null && this.#level >= WORK_LIMITS_LEVEL)
+    if (outcome.next !== null && this.#rules.limitsWork)
       this.#budget.bytes -= Math.max(0, outcome.next.length - UNCOUNTED_NEXT_BYTES);
     return outcome;
   }
@@ -269,7 +270,7 @@ export class Transactions {
   #write(action: Extract<Action, { do: 'put' | 'append' }>): WrittenOutcome {
     const { key, value, previous } = action;
     this.#copiedBytes += copiedBy(action, this.#store);
-    if (this.#copiedBytes > MAX_COPIED_BYTES && this.#level >= WORK_LIMITS_LEVEL) throw tooMuchCopied();
+    if (this.#copiedBytes > MAX_COPIED_BYTES && this.#rules.limitsWork) throw tooMuchCopied();
     const before = previous ? this.#current(key) : null;
     if (action.do === 'put' && action.keeps !== undefined) {
       const current = this.#store.get(key);
@@ -296,7 +297,7 @@ export class Transactions {
     const most = this.#maxKeys ?? MAX_KEYS_OF_LEASE;
     const count = lease.keys.size + 1;
     const weight = this.#maxKeys === undefined ? count : lease.keys.weight + weightOf(key);
-    if (fits(count, weight, most) || (this.#level >= 4 && lease.keys.has(key))) return;
+    if (fits(count, weight, most) || (this.#rules.rewritesKeysOfFullLease && lease.keys.has(key))) return;
     const option = this.#maxKeys === undefined ? '' : ` (${KEYS_OPTION})`;
     throw tooLarge(`lease ${id} has ${most} keys already${option}`);
   }
@@ -367,8 +368,7 @@ export class Transactions {
     const leases = this.#leases;
     if (leases.get(wanted) !== undefined) throw new Refused('lease_exists', `lease ${wanted} exists already`);
     if (this.#store.exceedsQuota(0, LEASE_OVERHEAD_BYTES)) throw quotaExceeded(this.#store);
-    if (leases.size >= this.#maxLeases && this.#level >= WORK_LIMITS_LEVEL)
-      throw tooManyLeases(this.#maxLeases);
+    if (leases.size >= this.#maxLeases && this.#rules.limitsWork) throw tooManyLeases(this.#maxLeases);
     const id = wanted === 0 ? leases.choose() : wanted;
     if (wanted === 0) leases.take(id);
     const lease = leases.add(id, ttlMs, this.#now, alias);

@@ -1,9 +1,8 @@
 import { CommandReader, type ErrorReply } from '@seaworthy/client/wire';
 
 import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts';
-import { lacksRoot, noSession, whyChangeDenied, whyDenied, WRONG_TOKEN } from '../../machine/access/judge.ts';
-import { LOCKED_OUT, locksOut } from '../../machine/access/last-root.ts';
-import { SENDER_LEVEL, type Sender } from '../../machine/access/sender.ts';
+import { lacksRoot, whyChangeDenied, whyDenied, WRONG_TOKEN } from '../../machine/access/judge.ts';
+import type { Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { AWAITS_ROOT, refusal } from '../refusals.ts';
 import { Authenticator } from './authenticator.ts';
@@ -69,7 +68,7 @@ export class AccessGuard {
   /** Checks whether the caller may execute a command. */
   judge(caller: Caller | 'trusted', encoded: Uint8Array, done: OnVerdict): void {
     if (caller === 'trusted') return done(null);
-    this.#judge(caller, done, (sender) => this.#whyDenied(sender, encoded));
+    this.#judge(caller, done, (sender) => whyDenied(this.#machine, sender, this.#command.read(encoded)));
   }
 
   /** Checks whether the caller has the root role. */
@@ -82,15 +81,6 @@ export class AccessGuard {
   /** Checks whether the caller may make this change to users, roles or tokens. */
   judgeChange(caller: Caller, change: AccessChange, done: OnVerdict): void {
     this.#judge(caller, done, (sender) => whyChangeDenied(this.#machine, sender, change));
-  }
-
-  /**
-   * Refuses a change that would lock root out of a server without client certificates. The check is needed here only
-   * while the feature level is too low for the replicas to make it.
-   */
-  whyLockedOut(change: AccessChange): ErrorReply | null {
-    const { access, logTime, level } = this.#machine;
-    return level < SENDER_LEVEL && locksOut(access, change, logTime) ? LOCKED_OUT : null;
   }
 
   /**
@@ -146,16 +136,5 @@ export class AccessGuard {
       this.#waiting.delete(caller);
       for (const each of waiting) each(why ?? this.authenticator.of(caller) ?? WRONG_TOKEN);
     });
-  }
-
-  #whyDenied(sender: Sender, encoded: Uint8Array): ErrorReply | null {
-    const machine = this.#machine;
-    const command = this.#command.read(encoded);
-    const { session } = command;
-    // Refuse a session that is not known yet. Older replicas do not check the owner, and another user could open this
-    // session before the command is applied.
-    if (machine.level < SENDER_LEVEL && session !== 0 && machine.ownerOf(session) === undefined)
-      return noSession(session, sender);
-    return whyDenied(machine, sender, command);
   }
 }

@@ -2,7 +2,7 @@ import { isGarbled } from '@seaworthy/client/internal';
 import type { Random } from '@seaworthy/core';
 
 import { ROOT } from '../../machine/access/access.ts';
-import { STRICT_LEVEL, type AccessChange, type PermissionText } from '../../machine/access/changes.ts';
+import type { AccessChange, PermissionText } from '../../machine/access/changes.ts';
 import { isOwnPassword } from '../../machine/access/judge.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { refusal } from '../refusals.ts';
@@ -12,7 +12,6 @@ import { TooManyPasswords } from './passwords.ts';
 import type { Privileges } from './privileges.ts';
 
 export const MIN_PASSWORD = 8;
-const BCRYPT_LEVEL = 5;
 const SALT_BYTES = 16;
 const TOKEN_ID_BYTES = 6;
 const SECRET_BYTES = 32;
@@ -64,12 +63,6 @@ export class Accounts {
    * kept.
    */
   async enable(caller: Caller, enabled: boolean, strict?: boolean): Promise<void> {
-    if (strict !== undefined && this.#machine.level < STRICT_LEVEL)
-      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal(
-        'upgrade_incomplete',
-        'the strict rules cannot be used until all members run a release that supports them',
-      );
     await this.#change(caller, enabled ? { do: 'enable', strict } : { do: 'disable' });
   }
 
@@ -102,12 +95,6 @@ export class Accounts {
         'invalid_request',
         'a password must be valid UTF-8 without U+FFFD, or other passwords would match it',
       );
-    if (isHashed && this.#machine.level < BCRYPT_LEVEL)
-      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal(
-        'upgrade_incomplete',
-        'hashed passwords cannot be used until all members run a release that supports them',
-      );
     const hashed =
       typeof password === 'string' && !isHashed ? await this.#hash(caller, name, password) : password;
     await this.#privileges.request(caller, {
@@ -127,12 +114,6 @@ export class Accounts {
     caller: Caller,
     change: Extract<AccessChange, { do: 'set-user-role' | 'set-permission' }>,
   ): Promise<void> {
-    if (this.#machine.level < 4)
-      // oxlint-disable-next-line typescript/only-throw-error -- each API maps refusals to its own errors
-      throw refusal(
-        'upgrade_incomplete',
-        'single roles and permissions cannot be granted or revoked until all members run a release that supports this',
-      );
     await this.#change(caller, change);
   }
 
@@ -192,8 +173,7 @@ export class Accounts {
   async login(caller: Caller, ttlMs: number): Promise<string | null> {
     const user = await this.#privileges.logIn(caller);
     if (user === null) return null;
-    const { access, level } = this.#machine;
-    const password = level < 4 ? undefined : (access.users.get(user)?.password ?? '');
+    const password = this.#machine.access.users.get(user)?.password ?? '';
     return (await this.#addToken(caller, { user, ttlMs, note: 'login' }, password)).token;
   }
 

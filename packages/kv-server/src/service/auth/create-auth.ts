@@ -4,7 +4,7 @@ import { Audit } from './audit.ts';
 import { Passwords } from './passwords.ts';
 import { Privileges, type PrivilegesOptions } from './privileges.ts';
 
-interface AuthHost extends Pick<PrivilegesOptions, 'whenUpToDate' | 'follows' | 'write'> {
+interface AuthHost extends Pick<PrivilegesOptions, 'whenUpToDate' | 'whenServing' | 'follows' | 'write'> {
   /** Whether this server is a follower, or a new leader that may not have applied its predecessor's entries yet. */
   readonly canCatchUp: () => boolean;
 }

@@ -18,6 +18,8 @@ export interface PrivilegesOptions {
   readonly audit: Audit | null;
   /** Read barrier: calls `run` once every acknowledged write is applied here, or `respond` with a refusal. */
   readonly whenUpToDate: (respond: ReplyCallback, run: () => void) => void;
+  /** Calls `run` once the cluster's feature level allows changes, or `respond` with a refusal. */
+  readonly whenServing: (respond: ReplyCallback, run: () => void) => void;
   /** Whether this server's access rules are at least as recent as they were before the server was last started. */
   readonly isCurrent?: () => boolean;
   /** Whether this server follows a leader, which may know of changes that are not applied here yet. */
@@ -159,8 +161,7 @@ export class Privileges {
     const takesCertificates = this.#options.takesCertificates();
     await this.#write(caller, change, (respond) =>
       this.#options.whenUpToDate(respond, () =>
-        guard.judgeChange(caller, change, (denied, sender) => {
-          const why = denied ?? (takesCertificates ? null : guard.whyLockedOut(change));
+        guard.judgeChange(caller, change, (why, sender) => {
           if (why === null) this.#options.write(encodeAccess(change, takesCertificates), respond, sender);
           else respond({ ok: false, refusal: why });
         }),
@@ -187,11 +188,13 @@ export class Privileges {
     const name = subjectOf(change);
     await settled((respond) => {
       if (why !== null) return respond({ ok: false, refusal: refusal('invalid_request', why) });
-      begin((reply) => {
+      const end: ReplyCallback = (reply) => {
         if (caller !== null)
           this.#options.audit?.note(caller, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
         respond(reply);
-      });
+      };
+      // The wait must come before the authorisation, because access control may be turned on meanwhile.
+      this.#options.whenServing(end, () => begin(end));
     });
   }
 }

@@ -40,7 +40,7 @@ const codeOf = (reply: Reply): string => (reply.ok ? 'ok' : reply.refusal.code);
 const STORED = `scrypt$16$1$1$${'B'.repeat(22)}==$${'B'.repeat(43)}=`;
 
 /** Creates a service in which the user `ann` may read and write the key `a`, and append to `w`. */
-async function setUp(level = 5) {
+async function setUp() {
   const clock = new VirtualClock();
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, clock);
@@ -52,7 +52,6 @@ async function setUp(level = 5) {
     settings: { ...INITIAL_SETTINGS, valueBytes: 100 },
     findUrl: () => null,
     audit: { write: (record) => records.push(record) },
-    memberLevel: () => level,
     takesCertificates: () => false,
   });
   service.attach(node);
@@ -107,17 +106,14 @@ async function setUp(level = 5) {
 }
 
 describe('access control while a request is in flight', () => {
-  it.each([5, 4])(
-    'does not let another user take a sequence number in a session that is being opened, at level %i',
-    async (level) => {
-      const { machine, send, replies } = await setUp(level);
-      const mark = { session: machine.lastIndex + 1, sequence: 1, floor: 1 };
-      const raced = await replies(send({ op: 'open-session' }, ROOT), send(txn(put), ANN, mark));
-      expect(raced.map(codeOf)).toEqual(['ok', 'session_expired']);
-      await replies(send({ op: 'put', key: text('b'), value: text('1') }, ROOT, mark));
-      expect(machine.get(text('b')).succeeded).toBe(true);
-    },
-  );
+  it('does not let another user take a sequence number in a session that is being opened', async () => {
+    const { machine, send, replies } = await setUp();
+    const mark = { session: machine.lastIndex + 1, sequence: 1, floor: 1 };
+    const raced = await replies(send({ op: 'open-session' }, ROOT), send(txn(put), ANN, mark));
+    expect(raced.map(codeOf)).toEqual(['ok', 'session_expired']);
+    await replies(send({ op: 'put', key: text('b'), value: text('1') }, ROOT, mark));
+    expect(machine.get(text('b')).succeeded).toBe(true);
+  });
 
   it('refuses to revoke a lease that has just gained a key which the user may not write', async () => {
     const { machine, service, send, replies } = await setUp();
@@ -148,17 +144,14 @@ describe('access control while a request is in flight', () => {
     expect((await replies(waiting)).map(codeOf)).toEqual(['permission_denied']);
   });
 
-  it.each([5, 4])(
-    'does not let an anonymous request create a root user if access control is turned on midway, at level %i',
-    async (level) => {
-      const { accounts, change, outcomeOf, machine } = await setUp(level);
-      await change({ do: 'disable' });
-      using hash = vi.spyOn(Passwords.prototype, 'hash');
-      hash.mockImplementation(() => change({ do: 'enable' }).then(() => STORED));
-      const made = accounts.setUser(STRANGER, { name: 'x', password: 'long enough', roles: ['root'] });
-      expect([await outcomeOf(made), machine.access.users.has('x')]).toEqual(['unauthenticated', false]);
-    },
-  );
+  it('does not let an anonymous request create a root user if access control is turned on midway', async () => {
+    const { accounts, change, outcomeOf, machine } = await setUp();
+    await change({ do: 'disable' });
+    using hash = vi.spyOn(Passwords.prototype, 'hash');
+    hash.mockImplementation(() => change({ do: 'enable' }).then(() => STORED));
+    const made = accounts.setUser(STRANGER, { name: 'x', password: 'long enough', roles: ['root'] });
+    expect([await outcomeOf(made), machine.access.users.has('x')]).toEqual(['unauthenticated', false]);
+  });
 
   it('makes a follower catch up before it concludes that access control is off', async () => {
     const { service, node, change, outcomeOf } = await setUp();
@@ -179,9 +172,9 @@ describe('access control while a request is in flight', () => {
   });
 });
 
-describe.each([5, 4])('at level %i', (level) => {
+describe('changes of credentials', () => {
   it('a user who logged in with a token cannot set a password', async () => {
-    const { accounts, outcomeOf, records } = await setUp(level);
+    const { accounts, outcomeOf, records } = await setUp();
     using hash = vi.spyOn(Passwords.prototype, 'hash');
     hash.mockResolvedValue(STORED);
     expect(await outcomeOf(accounts.setUser(ANN, { name: 'ann', password: 'long enough' }))).toBe(
@@ -191,7 +184,7 @@ describe.each([5, 4])('at level %i', (level) => {
   });
 
   it('the last token of the last root user cannot be deleted', async () => {
-    const { accounts, outcomeOf } = await setUp(level);
+    const { accounts, outcomeOf } = await setUp();
     expect(await outcomeOf(accounts.deleteToken(ROOT, 'root'))).toBe('root_required');
   });
 });
@@ -229,7 +222,10 @@ describe('the audit log', () => {
     await outcomeOf(accounts.show(STRANGER));
     const watched = encodeCommand({ op: 'watch', body: encodeWatch({ ...watch, waitMs: 60_000 }) });
     service
-      .watch(watched, () => undefined, alwaysWritable, { ...STRANGER, authorization: 'Bearer wrong' })
+      .openWatch(watched, () => undefined, {
+        caller: { ...STRANGER, authorization: 'Bearer wrong' },
+        whenWritable: alwaysWritable,
+      })
       ?.end();
     expect(records.map(({ op, user, claimedUser, result }) => [op, user, claimedUser, result])).toEqual([
       ['login', null, 'ann', 'unauthenticated'],

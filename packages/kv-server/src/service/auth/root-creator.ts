@@ -1,7 +1,6 @@
 import type { Clock, Random } from '@seaworthy/core';
 import type { Warning } from '@seaworthy/replica/internal';
 
-import { CREATE_ROOT_LEVEL, STRICT_LEVEL } from '../../machine/access/changes.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../kv-service.ts';
 
@@ -60,7 +59,6 @@ export class RootCreator {
       return true;
     }
     const strict = this.#options.strictAccess === true ? true : undefined;
-    if (machine.level < (strict ? STRICT_LEVEL : CREATE_ROOT_LEVEL)) return false;
     const salt = Uint32Array.from({ length: SALT_WORDS }, () => random.uint32());
     this.#hash ??= await service.privileges.passwords.hash(password, new Uint8Array(salt.buffer));
     await service.privileges.change(null, { do: 'create-root', password: this.#hash, strict });

@@ -1,8 +1,8 @@
 import type { Clock } from '@seaworthy/core';
 import { LevelMonitor } from '@seaworthy/replica/internal';
 
-import { encodeLevel, NEWEST_LEVEL } from '../../machine/entries/level.ts';
-import { encodeSettings, sameSettings, settingsAt, type Settings } from '../../machine/entries/settings.ts';
+import { encodeLevel, NEWEST_LEVEL, SERVING_LEVEL } from '../../machine/entries/level.ts';
+import { encodeSettings, sameSettings, type Settings } from '../../machine/entries/settings.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 
 /** Interval for checking whether the members or their memory have changed. */
@@ -29,10 +29,11 @@ export class FeatureLevelMonitor extends LevelMonitor {
       clock,
       newestLevel: NEWEST_LEVEL,
       level: () => stateMachine.level,
-      memberLevel,
+      // A member that is down has reported no level. It must not keep the cluster from serving.
+      memberLevel: () => Math.max(SERVING_LEVEL, memberLevel()),
       levelEntry: encodeLevel,
       settingsEntry: () => {
-        const wanted = settingsAt(stateMachine.level, fitSettings?.(settings) ?? settings);
+        const wanted = fitSettings?.(settings) ?? settings;
         return sameSettings(stateMachine.settings, wanted) ? null : encodeSettings(wanted);
       },
       recheckMs: fitSettings === undefined ? null : REFIT_MS,

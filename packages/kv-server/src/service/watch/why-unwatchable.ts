@@ -13,9 +13,9 @@ import { refusal } from '../refusals.ts';
 const EVENT_OVERHEAD_BYTES = 80;
 
 /**
- * Refuses a plain deletion of a range if it has more keys than release 0.1.0 deleted at once, and is also too large for
- * a watch with previous values to receive as one revision. Clients then delete the range in parts. `scanCost` estimates
- * the maximum number of keys that the transaction goes through.
+ * Refuses a plain deletion of a range if it has more than `MAX_KEYS` keys, and is also too large for a watch with
+ * previous values to receive as one revision. Clients then delete the range in parts. `scanCost` estimates the maximum
+ * number of keys that the transaction goes through.
  */
 export function whyUnwatchable(
   transaction: Transaction,
