@@ -1,4 +1,4 @@
-import { invalidArgument, forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
+import { forCaller, formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { checkTimeout, type CallOptions } from '../options.ts';
 import { optionsCheck } from '../system/check-options.ts';
 import { abortAfter } from '../system/timeouts.ts';
@@ -14,7 +14,7 @@ import { describeQueue, type LockQueue } from './lock-queue.ts';
 import { enqueue, hasRoom } from './lock-waiter.ts';
 import { remainderOf } from './put-keys.ts';
 import { backOff, isTransient } from './retry.ts';
-import { BYTES } from './validate.ts';
+import { BYTES, checkName } from './validate.ts';
 
 /** A create revision that no key has. */
 const NO_TOKEN = Number.MAX_SAFE_INTEGER;
@@ -27,8 +27,7 @@ export interface LockOptions extends LeaseOptions {
 const checkLockOptions = optionsCheck<LockOptions>({ ...LEASE_RULES, value: BYTES });
 
 export function checkLock(method: string, name: unknown, options: LockOptions = {}): void {
-  if (typeof name !== 'string' || name === '')
-    throw invalidArgument('expected the name of a lock to be a string that is not empty');
+  checkName(name, 'a lock');
   checkLockOptions(method, options);
   if (options.timeoutMs !== undefined) checkTimeout(options.timeoutMs);
 }

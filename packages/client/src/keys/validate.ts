@@ -129,6 +129,11 @@ export function checkRevision(revision: number | undefined): number {
   return revision ?? 0;
 }
 
+export function checkName(name: unknown, of: string): void {
+  if (typeof name !== 'string' || name === '')
+    throw invalidArgument(`expected the name of ${of} to be a string that is not empty`);
+}
+
 export function checkDeletion(range: unknown): void {
   if (!checkRange(range))
     throw invalidArgument("a deletion needs a prefix, from or to; all keys have the prefix ''");

@@ -7,14 +7,13 @@ import { untilChanged, type LockQueue } from '../keys/lock-queue.ts';
 import { Lock } from '../keys/lock.ts';
 import { asItem } from '../keys/plain-item.ts';
 import { readRevision } from '../keys/read-range.ts';
-import { LEASE_TTL } from '../keys/validate.ts';
+import { checkName, LEASE_TTL } from '../keys/validate.ts';
 import { checkCallOptions, type CallOptions } from '../options.ts';
 import { abortAfter } from '../system/timeouts.ts';
 import { ANY, optionsCheck } from '../system/check-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import { interruptible } from '../util/interruptible.ts';
 import { Leadership } from './leadership.ts';
-import { checkName } from './check-name.ts';
 import { backOff, isTransient } from '../keys/retry.ts';
 
 /** The key of an election's leader, with the value that it has published. */

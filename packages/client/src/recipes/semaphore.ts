@@ -2,9 +2,8 @@ import { invalidArgument, type SeaworthyError } from '../errors.ts';
 import { checkLease, type LeaseOptions } from '../keys/lease.ts';
 import type { LockQueue } from '../keys/lock-queue.ts';
 import { Lock, type LockOptions } from '../keys/lock.ts';
-import { LEASE_TTL } from '../keys/validate.ts';
+import { checkName, LEASE_TTL } from '../keys/validate.ts';
 import { ANY, optionsCheck } from '../system/check-options.ts';
-import { checkName } from './check-name.ts';
 import { withLock, type HeldLock } from './with-lock.ts';
 
 export interface SemaphoreOptions {

@@ -225,11 +225,18 @@ describe('access control', () => {
   });
 
   it('does not take different bytes for the same password', async () => {
-    const { change, service } = await setUp();
+    const { clock, change, machine, service } = await setUp();
+    const accounts = new Accounts(service.privileges, machine, new SeededRandom(1));
     const stored = await service.privileges.passwords.hash('W\uFFFDrtchen', Buffer.alloc(16, 1));
     await change({ do: 'set-user', name: 'u', password: stored });
     const authorization = `Basic ${Buffer.from('u:Wörtchen', 'latin1').toString('base64')}`;
     expect(await service.privileges.userOf({ ...HOST, authorization })).toBeNull();
+    for (const password of ['W\uFFFDrtchen', 'W\ud800rtchen']) {
+      const setting = accounts.setUser(caller('root'), { name: 'v', password });
+      const refused = expect(setting).rejects.toMatchObject({ code: 'invalid_request' });
+      clock.runDeferred();
+      await refused;
+    }
   });
 
   it('accepts passwords and tokens for as long as they are valid', async () => {
