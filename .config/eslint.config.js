@@ -178,8 +178,8 @@ const portableClient = {
   files: ['packages/client/src/**/*.ts'],
   ignores: [
     ...TESTS,
-    'packages/client/src/{cli,bench,backup,system/node}/**',
-    'packages/client/src/{cli,admin/backup/take-backup,admin/backup/backup-calls}.ts',
+    'packages/client/src/{cli,bench,backup,text,system/node}/**',
+    'packages/client/src/{cli,util/zod,admin/backup/take-backup,admin/backup/backup-calls}.ts',
   ],
   rules: {
     'no-restricted-globals': [

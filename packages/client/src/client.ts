@@ -10,17 +10,17 @@ import { fetchStatus, type EndpointStatus, type ServerStatus } from './admin/sta
 import type { BackupHeader } from './backup/backup-types.ts';
 import { AddressBook } from './connection/address-book.ts';
 import { Call } from './connection/call.ts';
-import { Channel, type ChannelHooks } from './connection/channel.ts';
+import { Channel, NO_HOOKS, type ChannelHooks } from './connection/channel.ts';
 import { DeadlineQueue } from './connection/deadline-queue.ts';
 import { detached } from './connection/detached.ts';
 import type { ClientEvents, ClientListener } from './connection/events.ts';
 import { hedge } from './connection/hedge.ts';
 import { ReadyWait, type Pending } from './connection/pending.ts';
-import { promised, rejected, type CallFor } from './connection/promised.ts';
+import { NO_OPTIONS, promised, refusalOf, type CallFor } from './connection/promised.ts';
 import { SessionManager } from './connection/session-manager.ts';
-import { WatchCall } from './connection/watch-call.ts';
+import { heartbeat, WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
-import { forCaller, isSeaworthyError, SeaworthyError } from './errors.ts';
+import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { interceptClient } from './intercept/intercept-methods.ts';
 import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
@@ -29,9 +29,9 @@ import { checkExpiryOptions, remainderOf, type ExpiryOptions } from './keys/put-
 import { casResultOf, foundValueOf, toDeleteResult, toWriteResult } from './keys/single-results.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './keys/single-results.ts';
 import {
-  checkPutOptions,
   appendWith,
   casIf,
+  checkPutOptions,
   getAt,
   isExpectation,
   needsTransaction,
@@ -50,22 +50,9 @@ import type { CallOptions, ClientOptions, GetOptions, Settings } from './options
 import { parseEndpoint, type Endpoint } from './system/endpoint.ts';
 import { callAborted } from './system/timeouts.ts';
 import { traceCall } from './system/tracing.ts';
-import { ANY, optionsCheck, type OptionsCheck } from './system/check-options.ts';
 import { Emitter } from './util/emitter.ts';
-import { encodeWatch, type Answer, type Request, type Welcome } from './wire/index.ts';
+import type { Answer, Request, Welcome } from './wire/index.ts';
 
-const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = {
-  onConnect: () => undefined,
-  onDisconnect: () => undefined,
-  onLeader: () => undefined,
-};
-const NO_OPTIONS: CallOptions = {};
-const checkBackupOptions = optionsCheck<BackupOptions>({
-  signal: ANY,
-  key: ANY,
-  consistency: ANY,
-  onProgress: ANY,
-});
 /**
  * The timeout of one attempt to open a session. It limits how long the attempt can continue after the writes that wait
  * for it have ended.
@@ -139,7 +126,7 @@ export class Client extends Keyspace {
     this.#renewals = this.#newChannel(endpoints, 'leader', NO_HOOKS);
     this.#watching = new WatchChannels({
       create: () => this.#newChannel(endpoints, 'any', NO_HOOKS),
-      heartbeat: (channel) => this.#heartbeat(channel),
+      heartbeat: (channel) => heartbeat(channel, this.#open, this.#settings),
     });
     this.#backend = this.#createBackend();
     backend.current = this.#backend;
@@ -265,7 +252,6 @@ export class Client extends Keyspace {
    * has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
-    checkBackupOptions('backup', options);
     return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
   }
 
@@ -399,21 +385,6 @@ export class Client extends Keyspace {
     })) as Answer;
   }
 
-  /**
-   * A heartbeat: a long poll for a change that hardly ever happens. The server answers it after
-   * half the attempt timeout, so silence beyond that means failure.
-   */
-  async #heartbeat(channel: Channel): Promise<void> {
-    const { attemptTimeoutMs, timeoutMs } = this.#settings;
-    const waitMs = Math.floor(attemptTimeoutMs / 2);
-    const range = { key: Uint8Array.of(0), end: null };
-    const body = encodeWatch({ range, since: 0, waitMs, previous: false, only: 'deletes' });
-    const request: Request = { op: 'watch', body };
-    const call = new Call({ open: this.#open, timeoutMs, request, toResult: () => undefined, channel });
-    channel.submit(call);
-    await call.promise.catch(() => undefined);
-  }
-
   #openSession(): Promise<Answer> {
     const call = new Call({
       open: this.#openings,
@@ -520,16 +491,3 @@ export class Client extends Keyspace {
 }
 
 const NOTHING = new Uint8Array(0);
-
-/**
- * The rejection for invalid options, or null. The calls on one key are not async functions, which would cost a second
- * promise, but they too must reject instead of throwing.
- */
-function refusalOf(check: OptionsCheck, method: string, options: object, key: Bytes): Promise<never> | null {
-  try {
-    if (options !== NO_OPTIONS) check(method, options);
-    return null;
-  } catch (error) {
-    return rejected(forCaller(error, key));
-  }
-}

@@ -47,6 +47,12 @@ export interface ChannelHooks {
   onSessionExpired(call: Call): void;
 }
 
+export const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLeader'> = {
+  onConnect: () => undefined,
+  onDisconnect: () => undefined,
+  onLeader: () => undefined,
+};
+
 /**
  * Request batching over one connection: a queue of calls, the link in use, and the search for a new
  * link when it fails. Calls made in one tick of the event loop are sent in one frame.

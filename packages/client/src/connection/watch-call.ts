@@ -1,5 +1,9 @@
-import { restampWatch, type Answer, type Reply } from '../wire/index.ts';
+import type { Settings } from '../options.ts';
+import { encodeWatch, restampWatch, type Answer, type Reply, type Request } from '../wire/index.ts';
 import { Call, type CallOptions, type Verdict } from './call.ts';
+import type { Channel } from './channel.ts';
+import type { DeadlineQueue } from './deadline-queue.ts';
+import type { Pending } from './pending.ts';
 
 export interface WatchCallOptions extends Omit<CallOptions, 'toResult'> {
   /** The first revision whose changes are wanted. */
@@ -43,4 +47,22 @@ export class WatchCall extends Call {
     this.#onPage(reply.answer);
     return 'open';
   }
+}
+
+/**
+ * A heartbeat: a long poll for a change that hardly ever happens. The server answers it after
+ * half the attempt timeout, so silence beyond that means failure.
+ */
+export async function heartbeat(
+  channel: Channel,
+  open: DeadlineQueue<Pending>,
+  { attemptTimeoutMs, timeoutMs }: Settings,
+): Promise<void> {
+  const waitMs = Math.floor(attemptTimeoutMs / 2);
+  const range = { key: Uint8Array.of(0), end: null };
+  const body = encodeWatch({ range, since: 0, waitMs, previous: false, only: 'deletes' });
+  const request: Request = { op: 'watch', body };
+  const call = new Call({ open, timeoutMs, request, toResult: () => undefined, channel });
+  channel.submit(call);
+  await call.promise.catch(() => undefined);
 }

@@ -6,6 +6,7 @@ import { BackupWriter } from '../../backup/backup-file.ts';
 import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
+import { ANY, optionsCheck } from '../../system/check-options.ts';
 import type { JsonApi } from '../http/json-api.ts';
 import { withConnection } from '../http/sticky-connection.ts';
 import { BackupCalls } from './backup-calls.ts';
@@ -28,11 +29,19 @@ export interface BackupOptions {
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
 }
 
+const checkBackupOptions = optionsCheck<BackupOptions>({
+  signal: ANY,
+  key: ANY,
+  consistency: ANY,
+  onProgress: ANY,
+});
+
 /**
  * Downloads a cluster's state from one server into `<file>.part`, and renames that to `file` once
  * it is complete.
  */
 export async function takeBackup(api: JsonApi, file: string, options: BackupOptions): Promise<BackupHeader> {
+  checkBackupOptions('backup', options);
   try {
     return await withConnection((connection) =>
       take(new BackupCalls(api, connection, options.signal), file, options),

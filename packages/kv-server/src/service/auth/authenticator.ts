@@ -1,5 +1,5 @@
-// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; only randomness must come from a port
 import { isUtf8 } from 'node:buffer';
+// eslint-disable-next-line no-restricted-imports -- a digest is a pure function; only randomness must come from a port
 import { createHash, timingSafeEqual } from 'node:crypto';
 
 import type { ErrorReply } from '@seaworthy/client/wire';
