@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
-import { IMPORTERS, LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
+import { LAYERS, MAY_IMPORT, PAGE_MAY_IMPORT, TESTING_MAY_IMPORT } from './imports.js';
 import { layersRule } from './layers.js';
 
 const TESTS = ['**/*.test.ts', '**/*.test.support.ts', '**/testing/**'];
@@ -126,7 +126,6 @@ const layered = Object.entries(LAYERS).map(([name, layers]) => ({
       {
         root: fileURLToPath(new URL(`../packages/${name}/src`, import.meta.url)),
         layers,
-        importers: IMPORTERS[name],
       },
     ],
   },

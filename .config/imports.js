@@ -104,7 +104,6 @@ export const LAYERS = {
     ['runner/run/storing', 'runner/run/output', 'runner/run/setup'],
     'runner/report',
     'runner/verdict',
-    'runner/compat',
     ['runner/nemesis', 'runner/workloads'],
     'runner/nemesis/playing',
     'runner/nemesis/planning',
@@ -122,15 +121,4 @@ export const LAYERS = {
     'util',
     ['errors.ts', 'version.ts'],
   ],
-};
-
-/** The only files that may import a layer. Older forms are upgraded where they enter, so nothing else needs to know them. */
-export const IMPORTERS = {
-  chaos: {
-    'runner/compat': [
-      'runner/report/render-report.ts',
-      'runner/verdict/history-check.ts',
-      'seaworthy/ordered-keys/checker/operations.ts',
-    ],
-  },
 };

@@ -4,7 +4,6 @@ import { dirname, relative, resolve, sep } from 'node:path';
  * The ESLint rule that keeps the folders of a package free of import cycles. Its options are a `root` folder and its `layers`, the
  * highest first. A layer is a folder or a file under `root`, or a list of them that may not import each other. A file imports only
  * from its own layer and those below it, types included. Where names nest, as `api` and `api/shared` do, the longest one counts.
- * `importers` lists, by the name of a layer, the only files outside it that may import it.
  */
 export const layersRule = {
   meta: {
@@ -12,12 +11,11 @@ export const layersRule = {
     schema: [{ type: 'object', required: ['root', 'layers'] }],
     messages: {
       upwards: '{{from}} may not import {{to}}: imports go to lower layers only',
-      closed: '{{to}} may be imported only by the files that IMPORTERS in .config/imports.js lists',
       unlisted: '{{path}} is in no layer; add it to LAYERS in .config/imports.js',
     },
   },
   create(context) {
-    const [{ root, layers, importers = {} }] = context.options;
+    const [{ root, layers }] = context.options;
     const ranks = layers
       .flatMap((names, rank) => [names].flat().map((name) => ({ name, rank })))
       .sort((a, b) => b.name.length - a.name.length);
@@ -35,8 +33,6 @@ export const layersRule = {
       if (to === undefined) context.report({ node: source, messageId: 'unlisted', data: { path } });
       else if (to !== from && to.rank <= from.rank)
         context.report({ node: source, messageId: 'upwards', data: { from: from.name, to: to.name } });
-      else if (to !== from && importers[to.name]?.includes(own) === false)
-        context.report({ node: source, messageId: 'closed', data: { to: to.name } });
     };
     return {
       ImportDeclaration: check,

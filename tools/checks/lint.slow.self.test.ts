@@ -66,7 +66,6 @@ describe('the lint rules that guard the architecture', () => {
     ['@seaworthy/client/wire', 'no-restricted-imports'],
     ['../../seaworthy/system/server.ts', 'seaworthy/layers'],
     ['../../simulator/engine/plan.ts', 'seaworthy/layers'],
-    ['../compat/upgrade-event.ts', 'seaworthy/layers'],
   ])('the general runner of chaos may not import %s', async (imported, rule) => {
     const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);

@@ -1,5 +1,5 @@
 // The client interface. A `Client` connects one process to one node, and its `Connection` performs that process's
-// operations one at a time. Client programs are connections too, and `runner/compat` adapts a `TestClient` to this
+// operations one at a time. Client programs are connections too, and `../run/load/test-client.ts` adapts a `TestClient` to this
 // interface.
 import type { IsolationLevel } from '@seaworthy/porcupine';
 

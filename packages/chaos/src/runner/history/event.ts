@@ -208,10 +208,7 @@ export interface NoteRecord {
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
   readonly term?: number;
-  /**
-   * Set if the runner has inferred a leader from the messages of the nodes. In histories of release 0.5.0, it is also
-   * set for a stall that was inferred from the answers of a checker.
-   */
+  /** Set for a leader that was inferred from the messages of the nodes, or a stall that was inferred from a checker. */
   readonly isGuess?: boolean;
   readonly description: string;
   /** For a crash: the error that the node logged, with its location, or else the last lines of its log. */

@@ -1,5 +1,5 @@
-// Interprets the record of a fault. A test's own nemesis need not state the effects of its faults, and histories of
-// release 0.2.0 do not state them. In those cases, the effects are inferred from the name of the kind.
+// Interprets the record of a fault. A test's own nemesis need not state the effects of its faults. They are then
+// inferred from the name of the kind.
 import type { Effect } from './effects.ts';
 import type { FaultRecord } from './event.ts';
 

@@ -2,6 +2,7 @@ import { ChaosError, HistoryFormatError, messageOf } from '../../errors.ts';
 import { readTextFile } from '../../util/read-text-file.ts';
 import type { HistoryEvent, OperationEvent } from './event.ts';
 import { readShape, show, type RawNemesisEvent, type RawOperationEvent } from './schema.ts';
+import { upgradeHistory } from './upgrade.ts';
 
 /** An unvalidated event and its line number, from 1. */
 export interface Numbered {
@@ -45,13 +46,17 @@ export function* jsonLines(lines: Iterable<string>): Generator<Numbered> {
   }
 }
 
-/** Checks every event's form, and that each process has one open operation at a time. */
+/** Checks every event's form, and that each process has one open operation at a time. Upgrades earlier forms. */
 export function validate(lines: Iterable<Numbered>): HistoryEvent[] {
   return [...validated(lines)];
 }
 
 /** Like {@link validate}, one event at a time. */
-export function* validated(lines: Iterable<Numbered>): Generator<HistoryEvent> {
+export function validated(lines: Iterable<Numbered>): Generator<HistoryEvent> {
+  return upgradeHistory(checked(lines));
+}
+
+function* checked(lines: Iterable<Numbered>): Generator<HistoryEvent> {
   const open = new Map<number, OperationEvent>();
   let last = -1;
   for (const { line, value } of lines) {

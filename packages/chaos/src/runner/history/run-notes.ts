@@ -33,13 +33,11 @@ export interface RunStart {
   readonly options?: Readonly<Record<string, Json>>;
   /** The functions that change nothing. */
   readonly reads: readonly string[];
-  /**
-   * For each function, the result that means that a write changed nothing. Missing in the histories of older releases.
-   */
-  readonly refusals?: Readonly<Record<string, Json>>;
-  /** @internal Set unless the generator is that of a built-in workload. Missing up to 0.4.0. */
-  readonly hasOwnGenerator?: boolean;
-  /** @internal Missing up to 0.4.0. */
+  /** For each function, the result that means that a write changed nothing. */
+  readonly refusals: Readonly<Record<string, Json>>;
+  /** @internal False if the generator is that of a built-in workload. */
+  readonly hasOwnGenerator: boolean;
+  /** @internal Missing if the run is not thorough and its test lists its faults, or has none. */
   readonly depth?: Depth;
   readonly nodes: readonly string[];
   /** Set if the system has no way to change its members. */
@@ -53,8 +51,8 @@ export interface RunStart {
   /** The tool for which the system was written, and the rules by which the runner is stricter than that tool. */
   readonly stricterThan?: { readonly tool: string; readonly rules: readonly Rule[] };
   readonly leadership: 'elected' | 'fixed' | 'none';
-  /** @internal Missing up to 0.4.0. */
-  readonly electionTimeoutMs?: number;
+  /** @internal */
+  readonly electionTimeoutMs: number;
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
   readonly waived: readonly Rule[];
@@ -69,18 +67,16 @@ export interface RunEnd {
   /** The kinds of faults that had to take effect. */
   readonly nemeses: readonly string[];
   readonly minOperations: number;
-  /**
-   * The number of operations that count towards `minOperations`, including those in `keys.jsonl`. Missing up to 0.3.0.
-   */
-  readonly succeeded?: number;
+  /** The number of operations that count towards `minOperations`, including those in `keys.jsonl`. */
+  readonly succeeded: number;
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
-  readonly troubleCodes?: readonly ReasonCode[];
-  /** What the runner assumed during the run. Missing if it assumed nothing, and in histories up to 0.5.0. */
+  readonly troubleCodes: readonly ReasonCode[];
+  /** What the runner assumed during the run. Missing if it assumed nothing. */
   readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
-  /** @internal For a default run: the effects of the faults that a thorough run would plan. Missing up to 0.5.0. */
+  /** @internal For a default run: the effects of the faults that a thorough run would plan. */
   readonly thoroughEffects?: readonly string[];
   readonly ending?: FinalState;
   /**

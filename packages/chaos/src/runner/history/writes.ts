@@ -26,3 +26,6 @@ export function isWrite(invocation: OperationEvent, reads: readonly string[]): b
 export function isPoll({ request }: OperationEvent): boolean {
   return request?.do === 'watch';
 }
+
+/** The results that mean that a write changed nothing, for a history that does not declare them. */
+export const USUAL_REFUSALS = { cas: false, acquire: false, dequeue: null } as const;

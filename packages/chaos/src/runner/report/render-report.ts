@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { ownCommand } from '../../util/own-command.ts';
-import { upgradeResults } from '../compat/upgrade-results.ts';
 import { displayText } from '../history/display-text.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { allChecks } from '../verdict/all-checks.ts';
@@ -75,8 +74,7 @@ ${scripts.map((script) => `<script>${script}</script>`).join('\n')}
 
 /** The data of the page, with stored phrases translated for display. */
 export function reportData(input: ReportInput): ReportData {
-  const { experiment, overview, describe } = input;
-  const results = upgradeResults(input.results);
+  const { experiment, results, overview, describe } = input;
   const paired = pairHistory(input.history);
   const { operations, notes, unplaced } = paired;
   const checks = allChecks(experiment, results);

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 
 import type { CheckerViolation } from '../checkers/checker.ts';
-import { upgradeResults } from '../compat/upgrade-results.ts';
 import type { OperationEvent } from '../history/event.ts';
 import type { Results } from '../verdict/results.ts';
 import type { FaultWindow, Story } from './data.ts';
@@ -40,7 +39,7 @@ function tell(
 ): Story | undefined {
   const results = { verdict: 'invalid', crashes, faults: { windows } } as unknown as Results;
   const checks = [{ name, verdict: 'invalid', violations: [violation] }] as const;
-  return tellViolation(checks, upgradeResults(results), {
+  return tellViolation(checks, results, {
     operations: [],
     notes: [],
     unplaced: 0,
@@ -112,15 +111,18 @@ it("a story includes a failed write that only the violation's sentence mentions"
   ]);
 });
 
-it('the story of a crash includes the preceding faults, even in the format of an older release', () => {
-  const evidence = 'at 500 ms n1 paused; at 1 min 2 s n1 resumed';
+it('the story of a crash includes the preceding faults and their steps', () => {
+  const steps = [
+    { time: 3.5 * SECOND, description: 'n1 paused' },
+    { time: 65 * SECOND, description: 'n1 resumed' },
+  ];
   const story = tell(
     'crashes',
     { sentence: '' },
     {
       windows: [
         fault('a', 1, 2),
-        fault('b', 3, 70, { evidence, measured: { steps: 2 } }),
+        fault('b', 3, 70, { steps }),
         fault('c', 81, 90, { measured: { injectMs: 2000 } }),
       ],
       crashes: [{ node: 'n1', description: 'n1 exited', time: 80 * SECOND, isAtStart: false, log: [] }],

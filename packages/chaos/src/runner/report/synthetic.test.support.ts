@@ -261,7 +261,7 @@ function experiment({ seconds, operations, processes, seed }: SyntheticOptions):
     concurrency: processes,
     ratePerSecond: Math.round(operations / seconds),
     startedAt: '2026-11-20T14:05:12.345+01:00',
-    version: '0.1.0',
+    version: '1.2.3',
   };
 }
 

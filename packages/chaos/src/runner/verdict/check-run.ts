@@ -4,6 +4,7 @@ import { checkersOf } from '../checkers/checkers-of.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { noteOf } from '../history/run-notes.ts';
 import { readTroubles } from '../history/troubles.ts';
+import { upgradeHistory } from '../history/upgrade.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
 import { builtInWorkload } from '../workloads/resolve-workload.ts';
 import { concludeRun, type RunFacts } from './conclude-run.ts';
@@ -20,7 +21,9 @@ export interface RecordedRun extends RunFacts, NodeFindings {
 
 /** The general part of the public `checkRun`, which documents it. */
 export function checkRecordedRun(recorded: RecordedRun, options: LinearizabilityOptions): Results {
-  const { history, model } = recorded;
+  const { model } = recorded;
+  // The caller may have parsed the stored events itself.
+  const history = [...upgradeHistory(recorded.history)];
   const run = history[0] && noteOf(history[0])?.run;
   const workload = run?.options && builtInWorkload(run.workload, run.options);
   if (run !== undefined && workload === undefined)
@@ -44,6 +47,7 @@ export function checkRecordedRun(recorded: RecordedRun, options: Linearizability
     const { ending = view.end?.ending } = recorded;
     const results = concludeRun({
       ...recorded,
+      history,
       view,
       checks: check.finishNow(),
       rules: check.finishRules(),

@@ -207,7 +207,7 @@ function objectTo(assumptions: readonly Assumption[]): Reason[] {
 
 function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
   if (run !== undefined || end !== undefined) return run === undefined || end?.events !== events.main - 1;
-  // Older releases wrote no closing note, but they entered the phase `last look` in every run that did not end early.
+  // Without notes on its run, a history is complete if it reaches the phase `last look` or the run ended early.
   return phases.has('set-up') && !phases.has('last look') && !endedEarly;
 }
 

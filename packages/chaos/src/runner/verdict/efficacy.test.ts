@@ -37,12 +37,12 @@ describe('the efficacy of faults', () => {
   });
 
   it('counts no partition as effective if traffic bypassed any partition', () => {
-    const measured = { goesPast: true, bypassed: true };
+    const findings = { goesPast: true, bypassed: true };
     const bypassed = {
       kind: 'partition-one',
       status: 'indeterminate',
       reason: 'n1 dials n2',
-      measured,
+      findings,
     } as const;
     expect(unknownReasons({ kind: 'partition-one' }, bypassed)).toEqual([
       'no partition counts, since n1 dials n2',
@@ -50,8 +50,8 @@ describe('the efficacy of faults', () => {
   });
 
   it('says what to do about nodes that never talk to each other', () => {
-    const measured = { goesPast: true, noTraffic: true };
-    expect(unknownReasons({ kind: 'partition-one', status: 'indeterminate', measured }).join()).toContain(
+    const findings = { goesPast: true, noTraffic: true };
+    expect(unknownReasons({ kind: 'partition-one', status: 'indeterminate', findings }).join()).toContain(
       'leave out the partitions',
     );
   });

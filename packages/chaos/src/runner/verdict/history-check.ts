@@ -1,6 +1,5 @@
 import type { Checker, ReportedResult } from '../checkers/checker.ts';
 import { checkersOf } from '../checkers/checkers-of.ts';
-import { eventUpgrader } from '../compat/upgrade-event.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
 import { RunView } from '../view/run-view.ts';
 import { besideCheckers } from '../workloads/beside-transactions.ts';
@@ -27,7 +26,6 @@ export class HistoryCheck {
   readonly view = new RunView();
   /** The `bad_test` errors of the checkers that have failed. Unless a violation was found, the history then has no verdict. */
   readonly failures: Set<unknown> = new Set();
-  readonly #upgrade = eventUpgrader();
   #checks: readonly GuardedCheck[];
   readonly #besideChecks: readonly GuardedCheck[];
   readonly #ruleChecks: readonly (readonly [name: string, GuardedCheck])[];
@@ -58,8 +56,7 @@ export class HistoryCheck {
     return check;
   }
 
-  observe(given: HistoryEvent): void {
-    const event = this.#upgrade(given);
+  observe(event: HistoryEvent): void {
     this.view.observe(event);
     if (event.type === 'invoke' && event.beside === true) this.#besideTransactions++;
     if (this.#batch.push(event) >= BATCH) this.flush();
@@ -115,8 +112,7 @@ export class HistoryCheck {
   async finishDespiteFailures(): Promise<CheckReport[]> {
     this.flush();
     const { run, end, phases } = this.view;
-    const hasFailed =
-      end === undefined ? run !== undefined : end.troubleCodes?.includes('run_failed') === true;
+    const hasFailed = end === undefined ? run !== undefined : end.troubleCodes.includes('run_failed');
     // If the run failed before its end, a checker that needs the whole run must have proof of a violation. Otherwise it
     // would report data as lost that was merely unread or still in transit.
     const needsProof = this.#needsWholeRun && hasFailed && !phases.has('last look');
@@ -166,7 +162,7 @@ export class HistoryCheck {
     }
   }
 
-  /** A history of an older release does not describe its run, and lacks the operations that the rules need. */
+  /** A history that does not describe its run may lack the operations that the rules need. */
   #rules(): GuardedCheck[] {
     const waived: readonly string[] | undefined = this.view.run?.waived;
     return this.#ruleChecks.flatMap(([name, check]) => (waived?.includes(name) === false ? [check] : []));

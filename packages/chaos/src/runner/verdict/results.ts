@@ -96,19 +96,19 @@ export interface Results {
   readonly verdict: Verdict;
   /** Why, in plain words; one line each. */
   readonly reasons: readonly string[];
-  /** The same reasons, each with its code. Missing in the results of older releases. */
+  /** The same reasons, each with its code. */
   readonly causes?: readonly Reason[];
-  /** What the runner inferred because the test did not declare it. Missing in the results of older releases. */
+  /** What the runner inferred because the test did not declare it. */
   readonly assumptions?: readonly Assumption[];
   /** Remarks that are shown with the verdict but do not change it, such as a long outage. */
   readonly remarks?: readonly string[];
   /** How the system fared under each class of fault that took effect. */
   readonly survival?: readonly Survival[];
-  /** The results of the workload's checkers. Missing in the results of older releases. */
+  /** The results of the workload's checkers. */
   readonly checks?: readonly CheckReport[];
   /**
-   * The results of the rules that apply to every workload. This field and the next three are missing for runs of older
-   * releases.
+   * The results of the rules that apply to every workload. This field and the next three are missing if the history does not
+   * describe its run.
    */
   readonly rules?: readonly CheckReport[];
   /** The rules that the test switched off. */
@@ -192,10 +192,7 @@ export interface ExperimentRecord {
   readonly besides?: readonly string[];
   /** The kinds of faults. */
   readonly nemeses: readonly string[];
-  /**
-   * Set if each kind in `nemeses` must take effect. Older releases stored all planned kinds in `nemeses`, whether or
-   * not they were requested.
-   */
+  /** Set by every run, to say that each kind in `nemeses` must take effect. */
   readonly demandsEveryKind?: boolean;
   readonly seed: number;
   readonly timeLimitSeconds: number;

@@ -4,10 +4,7 @@
 import type { OperationEvent } from '../history/event.ts';
 import type { Json } from '../history/operation.ts';
 import type { RunStart } from '../history/run-notes.ts';
-import type { WriteOutcome } from '../history/writes.ts';
-
-/** The refusals to assume for a history that declares none, because it has no note on its run or comes from 0.3.0. */
-const UNDECLARED = { cas: false, acquire: false, dequeue: null };
+import { USUAL_REFUSALS, type WriteOutcome } from '../history/writes.ts';
 
 /**
  * How long a node must give only refusals to count as serving, as a share of `recoveryMs`. A write that has waited for
@@ -49,7 +46,7 @@ export class Refusals {
   readonly #answers = new Map<string, Answers>();
 
   constructor(run: RunStart | undefined) {
-    this.#declared = new Map(Object.entries(run?.refusals ?? UNDECLARED));
+    this.#declared = new Map(Object.entries(run?.refusals ?? USUAL_REFUSALS));
     // With a built-in generator, refusals alone never count as serving, because such a generator always has writes that
     // a healthy system accepts.
     this.#servingNs = run?.hasOwnGenerator === true ? SERVING_SHARE * run.recoveryMs * 1e6 : Infinity;

@@ -69,7 +69,7 @@ export class RunView {
   /** How many operations did not succeed while the runner was stalled. None of them counts as the `firstFailure`. */
   stalledFailures = 0;
   firstFailure: Pick<OperationEvent, 'index' | 'f' | 'node' | 'error'> | undefined;
-  /** The history's description of its run. It is missing in the histories of older releases. */
+  /** The history's description of its run. It is missing if the history has no such note. */
   run: RunStart | undefined;
   end: RunEnd | undefined;
   /** Missing for a cluster. */

@@ -1,4 +1,3 @@
-import { eventUpgrader } from '../compat/upgrade-event.ts';
 import type { FaultRecord } from '../history/event.ts';
 import { Recorder } from '../history/recorder.ts';
 import type { RunStart } from '../history/run-notes.ts';
@@ -14,12 +13,13 @@ export function recordedView(given: Partial<RunStart> = {}): {
 } {
   let nowNs = 0;
   const [recorder, view] = [new Recorder(null, () => BigInt(nowNs)), new RunView()];
-  const upgrade = eventUpgrader();
-  recorder.subscribe((event) => view.observe(upgrade(event)));
+  recorder.subscribe((event) => view.observe(event));
   const run: RunStart = {
     workload: 'mine',
     reads: [],
     refusals: {},
+    hasOwnGenerator: false,
+    electionTimeoutMs: 0,
     nodes: ['n1', 'n2', 'n3'],
     leadership: 'elected',
     recoveryMs: 10_000,

@@ -1,5 +1,6 @@
 import type { HistoryEvent } from '../../runner/history/event.ts';
 import { readTroubles } from '../../runner/history/troubles.ts';
+import { upgradeTroubles } from '../../runner/history/upgrade.ts';
 import { checkRecordedRun } from '../../runner/verdict/check-run.ts';
 import type { RunRequirements } from '../../runner/verdict/efficacy.ts';
 import type { LinearizabilityOptions, ModelName } from '../../runner/verdict/linearizability.ts';
@@ -31,7 +32,7 @@ export interface RunCheckInput {
  */
 export function checkRun(input: RunCheckInput, options: LinearizabilityOptions = {}): Results {
   const { demands: requirements } = input;
-  const runErrors = readTroubles(input);
+  const runErrors = readTroubles(upgradeTroubles(input));
   const logs = findInLogs(input.logs);
   return checkRecordedRun(
     { ...input, logs, requirements, runErrors, runCheckers: [orderedKeysChecker] },

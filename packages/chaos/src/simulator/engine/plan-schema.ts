@@ -138,13 +138,13 @@ export function parsePlan<Plan>(schema: z.ZodType<Plan>, given: unknown, source:
   throw new ChaosError('bad_arguments', lines.join('\n'));
 }
 
-/** Plans that were stored up to 0.6.0 have the field `isOld`, which made the founding nodes behave like 0.1.0. */
+/** A stored plan may have the field `isOld`, which made the founding nodes run without membership data. */
 function upgradePlan(given: unknown, source: string): unknown {
   if (typeof given !== 'object' || given === null || !('isOld' in given)) return given;
   const { isOld, ...plan } = given;
   if (isOld === false) return plan;
   throw new ChaosError(
     'bad_arguments',
-    `${source}: isOld: the simulator no longer has nodes of release 0.1.0. Remove "isOld" and the faults of the type "upgrade"`,
+    `${source}: isOld: the simulator no longer has old nodes. Remove "isOld" and the faults of the type "upgrade"`,
   );
 }

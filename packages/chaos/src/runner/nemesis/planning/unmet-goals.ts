@@ -54,10 +54,7 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
   );
 }
 
-/**
- * Whether a thorough run would have the faults that this goal needs. Returns true for the histories of older releases,
- * which do not record this information.
- */
+/** Whether a thorough run would have the faults that this goal needs. True if the history does not say. */
 function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): boolean {
   const needed: Effect[] = isSlowedDown ? [effect, 'degrades-links'] : [effect];
   return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);

@@ -68,7 +68,7 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
 
 /**
  * The faults of dependencies that are followed by the restart of a worker which they may have left stuck. The planner
- * avoids this order, but an edited plan or a plan of 0.5.0 may have it. They are returned in the planner's order.
+ * avoids this order, but a stored or edited plan may have it. They are returned in the planner's order.
  */
 function findHidden(
   faults: readonly FaultToPlay[],

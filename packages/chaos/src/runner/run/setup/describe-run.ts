@@ -24,7 +24,7 @@ export function describeRun(
     ...(options === undefined ? {} : { options }),
     reads,
     refusals,
-    ...(hasOwnGenerator(workload) && { hasOwnGenerator: true }),
+    hasOwnGenerator: hasOwnGenerator(workload),
     nodes,
     ...(environment.system.members === undefined && { hasFixedMembers: true }),
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),

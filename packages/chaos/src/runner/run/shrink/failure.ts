@@ -15,9 +15,7 @@ import type { RunFolder } from '../storing/run-folder.ts';
 const report = z.object({ verdict: z.string() });
 const named = report.extend({ name: z.string() });
 
-/**
- * The results of older releases lack some of these fields, and a caller of `shrinkFaults` may pass on only the verdict.
- */
+/** A caller of `shrinkFaults` may pass on only the verdict. */
 const resultsSchema = report.extend({
   checks: z.array(named).default([]),
   rules: z.array(named).default([]),

@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 
 import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
@@ -8,6 +7,7 @@ import { ChaosError, HistoryFormatError } from '../../../errors.ts';
 import { hasReason, REASON_CODES, TRUNCATED } from '../../history/reason.ts';
 import { finalState } from '../../history/schema.ts';
 import { readTroubles, storeTroubles } from '../../history/troubles.ts';
+import { refuseOtherCheckers, upgradeRecord } from '../../history/upgrade.ts';
 import { HistoryCheck } from '../../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../../verdict/results.ts';
 import { parseIsolation } from '../../workloads/options.ts';
@@ -85,7 +85,7 @@ export async function analyzeFolder(
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const { records, results: found } = await checkFolder(folder, options, checks);
   if (records.check.view.run === undefined && options.workload === undefined)
-    await refuseOtherCheckers(folder, found);
+    await refuseOtherCheckers(folder.file('results'), found.checks ?? []);
   // Do not overwrite the stored results of a truncated history. They may be all that is left of the missing events.
   const isStored = !hasReason(found.causes, 'truncated');
   if (isStored) await keepOtherResults(folder, found.verdict);
@@ -123,36 +123,16 @@ export async function checkFolder(
   for (const event of history) check.observe(event);
   if (Object.keys(check.view.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
-  const { events, last } = check.view;
-  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(experiment)];
+  const { events, last, faults, end } = check.view;
+  const upgraded = upgradeRecord(experiment, faults.all, end);
+  const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(upgraded)];
   const records = { experiment, workload, check, history, clocks };
   const results = await finishCheck(
     folder,
-    { ...records, experiment: { ...experiment, ...storeTroubles(runErrors) } },
+    { ...records, experiment: { ...upgraded, ...storeTroubles(runErrors) } },
     experiment.areLogsUnchecked === true ? { ...checks, checkLogs: undefined } : checks,
   );
   return { records, results };
-}
-
-const storedChecks = z.object({ checks: z.array(z.object({ name: text, verdict: text })) });
-
-/**
- * Older releases recorded a test's own checker as the built-in checker if the two looked alike. This can be detected
- * only when a checker finds nothing although the stored results have a violation from a checker of the same name.
- */
-async function refuseOtherCheckers(folder: RunFolder, { checks = [] }: Results): Promise<void> {
-  const stored = await readFile(folder.file('results'), 'utf8')
-    .then((json) => storedChecks.parse(JSON.parse(json)).checks)
-    .catch(() => []);
-  const cleared = stored.find(
-    ({ name, verdict }) =>
-      verdict === 'invalid' && checks.some((check) => check.name === name && check.verdict === 'valid'),
-  );
-  if (cleared !== undefined)
-    throw new ChaosError(
-      'bad_arguments',
-      `the checker ${cleared.name} of this run found a violation, but the built-in checker of that name finds none, so the run may have had a checker of its own; pass its test file as --test, or remove its results.json`,
-    );
 }
 
 function parse<T>(folder: RunFolder, name: 'experiment' | 'clocks', schema: z.ZodType<T>, json: string): T {

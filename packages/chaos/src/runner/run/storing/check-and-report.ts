@@ -14,7 +14,6 @@ import type { HistoryCheck } from '../../verdict/history-check.ts';
 import type { CheckLogs } from '../../verdict/invariants.ts';
 import type { ClockSample, ExperimentRecord, Results } from '../../verdict/results.ts';
 import { invariantsChecker, type RunChecker } from '../../verdict/store-checkers.ts';
-import type { RunView } from '../../view/run-view.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import { remarkOnExceptions } from './logged-exceptions.ts';
 import type { RunFolder } from './run-folder.ts';
@@ -65,15 +64,10 @@ export async function finishCheck(
     runErrors: [...failures.map(reasonOfFailure), ...readTroubles(experiment)],
     ending,
     rules,
-    requirements: { nemeses: requiredKinds(experiment, view), minOperations },
+    requirements: { nemeses: experiment.nemeses, minOperations },
     history,
     runCheckers: [invariantsChecker({ logs, hasRaftLogs, ending }), ...runCheckers],
-    // A history whose last note has `assumptions` already lists the outage of an earlier run there. Other stored runs
-    // have that outage only in `afterOutage`.
-    caveats: [
-      (view.end?.assumptions ? undefined : experiment.afterOutage) ?? [],
-      experiment.caveats ?? [],
-    ].flat(),
+    caveats: experiment.caveats ?? [],
     wasStopped: stoppedAtSeconds !== undefined,
   });
   if (concluded.verdict !== 'invalid' && failures.length > 0) throw failures[0];
@@ -136,17 +130,6 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
   await folder.writeReport(
     renderReport({ experiment, results, ...excerpt, logs: logPaths, logFiles, describe, messages }),
   );
-}
-
-/**
- * The kinds of faults that must have taken effect. Older records do not say which kinds were requested. For such a
- * record, only the injected kinds are required, or all kinds if none was injected.
- */
-function requiredKinds(experiment: ExperimentRecord, { faults }: RunView): readonly string[] {
-  const { nemeses, demandsEveryKind = false } = experiment;
-  if (demandsEveryKind) return nemeses;
-  const injected = faults.all.filter(({ status }) => status !== 'skipped').map(({ kind }) => kind);
-  return injected.length === 0 ? nemeses : injected;
 }
 
 /**

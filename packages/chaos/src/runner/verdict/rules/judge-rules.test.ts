@@ -19,6 +19,9 @@ it.each([
       reads: [],
       nodes,
       leadership: 'none',
+      refusals: {},
+      hasOwnGenerator: false,
+      electionTimeoutMs: 0,
       recoveryMs: 1,
       waived: ['exposure'],
     } as const;

@@ -27,8 +27,8 @@ const RULES: Partial<Record<Rule | 'availability', Judge>> = {
 };
 
 /**
- * The reports of the rules that the test does not waive. A history of an older release gets none, because it does not
- * describe its run and lacks the operations that the rules need.
+ * The reports of the rules that the test does not waive. A history that does not describe its run gets none,
+ * because it may lack the operations that the rules need.
  *
  * - `ofWorkload`: the reports of the rules that the workload checks itself.
  * - `awaitsOperator`: the system has not recovered from its latest outage.

@@ -15,7 +15,7 @@ export function remarkOnStricterRules(view: RunView, reports: readonly CheckRepo
   const { tool, rules = [] } = view.run?.stricterThan ?? {};
   if (tool === undefined) return [];
   const worst = reports.some(({ verdict }) => verdict === 'invalid') ? 'invalid' : 'unknown';
-  if (worst === 'unknown' && view.end?.troubleCodes?.includes('flooded') === true)
+  if (worst === 'unknown' && view.end?.troubleCodes.includes('flooded') === true)
     return [
       `${tool} has no limit on messages. The runner's limits protect its memory, and cannot be waived.`,
     ];

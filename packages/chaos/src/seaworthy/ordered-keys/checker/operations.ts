@@ -1,4 +1,3 @@
-import { sinceOf } from '../../../runner/compat/compaction.ts';
 import type { HistoryEvent, OperationEvent } from '../../../runner/history/event.ts';
 import type { KeysAnswer, KeysRequest, WatchRevision, WatchedKeys } from '../../../runner/history/keys.ts';
 
@@ -72,7 +71,7 @@ export function keysOperationsIn(history: Iterable<HistoryEvent>): readonly Keys
       began,
       answer: outcome === 'ok' ? ended?.answer : undefined,
       error: ended?.error,
-      since: ended === null ? undefined : sinceOf(ended),
+      since: ended?.since,
       to: isOver ? ended.index : Infinity,
       ended: isOver ? ended.time : Infinity,
     });

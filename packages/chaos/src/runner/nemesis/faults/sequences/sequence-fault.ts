@@ -16,7 +16,7 @@ interface SequencePlan extends TargetPlan {
   readonly rounds: readonly Round[];
   /** Set if the run has already played this sequence, in which case the minimum number of rounds does not apply. */
   readonly isRepeat?: boolean;
-  /** The minimum number of rounds. Thorough plans stored by 0.5.0 have this field. */
+  /** The minimum number of rounds. Only a stored plan may have this field. */
   readonly repetitions?: number;
   /** The kinds of steps that shrinking has left out. */
   readonly without?: readonly OptionalStep[];
