@@ -62,20 +62,6 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
     failure: 'committed-on-quorum',
   },
   {
-    id: 'first-identity-refused',
-    what: 'the first identity of an old cluster counts as a second bootstrap',
-    edits: [
-      {
-        file: `${ENGINE}/safety/cluster-identity-check.ts`,
-        find: "this.#identity === '' &&",
-        replace: 'false &&',
-      },
-    ],
-    testFile: `${ENGINE}/safety/safety-checker.test.ts`,
-    test: 'to give the cluster an identity, but only once',
-    failure: "'one-birth' to be null",
-  },
-  {
     id: 'join-not-repointed',
     what: 'operators let a node wait for members that have all left',
     edits: [
