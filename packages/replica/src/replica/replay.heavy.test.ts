@@ -242,18 +242,34 @@ describe.each(BOTH)('the check of the replay (%o)', (more) => {
     'other results stop the member, and the data stay intact (snapshot: %s)',
     async (hasSnapshot) => {
       const start = await stoppedAt120({ hasSnapshot, ...more });
-      // With these options, a snapshot of the wrong state would be due after each entry.
       for (const _ of [1, 2])
         expect(
           await outcomeOf(
             start,
             account(() => 3),
-            { ...more, snapshotEveryEntries: 1 },
+            more,
           ),
         ).toMatch(/other results.*data are intact/);
       expect(await outcomeOf(start, account(), more)).toBe(120);
     },
   );
+
+  it('no snapshot of the wrong state is taken during a long replay', async () => {
+    const start = await clusterOf('a');
+    {
+      await using replica = await start('a', account(), more);
+      await Promise.all(Array.from({ length: 20_000 }, () => replica.propose(1, LONG)));
+    }
+    const options = { ...more, snapshotEveryEntries: 100 };
+    expect(
+      await outcomeOf(
+        start,
+        account(() => 3),
+        options,
+      ),
+    ).toContain('other results');
+    expect(await outcomeOf(start, account(), options)).toBe(40_000);
+  });
 
   it('an apply that throws stops the member, which does not advise to refuse the command', async () => {
     const start = await stoppedAt120(more);
