@@ -68,7 +68,7 @@ function copyOf(value: object, copies: Map<object, unknown>): unknown {
   if (Buffer.isBuffer(value)) return Buffer.from(value);
   if (types.isTypedArray(value) && name === value[Symbol.toStringTag]) return value.slice();
   if (name === 'ArrayBuffer' && types.isArrayBuffer(value)) return value.slice(0);
-  if (name === 'Date' && types.isDate(value)) return new Date(value);
+  if (name === 'Date' && types.isDate(value)) return structuredClone(value);
   throw new Uncopyable(`an instance of ${name || 'a class'}`);
 }
 

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 
 import { systemClock, type Clock } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
-import { inspectStorage } from '@seaworthy/storage-fs';
+import { inspectStorage } from '@seaworthy/storage-fs/internal';
 import { freePort, until } from '@seaworthy/test-support';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
@@ -67,7 +67,10 @@ async function clusterOf(...ids: readonly string[]) {
 type Start = Awaited<ReturnType<typeof clusterOf>>;
 
 /** A stopped cluster of one member that has acknowledged the totals 20, 60 and 120. */
-async function stoppedAt120({ hasSnapshot = false, ...more } = {}): Promise<Start> {
+async function stoppedAt120({
+  hasSnapshot = false,
+  ...more
+}: { hasSnapshot?: boolean; replay?: 'before' } = {}): Promise<Start> {
   const start = await clusterOf('a');
   await using replica = await start('a', account(), more);
   await replica.propose(10, LONG);
