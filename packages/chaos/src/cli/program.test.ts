@@ -280,7 +280,7 @@ describe('check', () => {
     expect((await cli('check', path, '--model', 'register')).code).toBe(0);
     const { code, err } = await cli('check', path, '--model', 'register', '--format', 'jsonl');
     expect(code).toBe(254);
-    expect(err).toContain('jepsen.edn: line 1, column 2: expected the name of a field in quotes');
+    expect(err).toContain('jepsen.edn: line 1, column 2: expected an event in JSON');
   });
 
   it('refuses a history in which one process has two open operations', async () => {

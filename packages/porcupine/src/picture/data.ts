@@ -90,7 +90,7 @@ export interface PartitionData {
   readonly key: string | null;
   readonly verdict: Verdict;
   readonly reason: string | null;
-  readonly method: string | null;
+  readonly method: string;
   /**
    * The main order comes first. For an invalid partition, it is followed by orders that would be legal if the outcome
    * of one operation were unknown.

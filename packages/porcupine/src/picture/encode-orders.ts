@@ -35,7 +35,7 @@ export class OrderEncoder<S, I, O> {
       key: key === null ? null : clip(String(key)),
       verdict,
       reason: reason ?? null,
-      method: partition.method ?? null,
+      method: partition.method,
       orders: [...this.#mainOrder(partition, number), ...this.#alternatives(partition, number)],
       violation: explanation === undefined ? null : this.#violation(partition, number),
     };

@@ -90,7 +90,7 @@ function partitionCounts({ partitions }: PictureData): string {
 }
 
 function methods({ partitions }: PictureData): string {
-  return [...new Set(partitions.flatMap(({ method }) => method ?? []))].join(', ');
+  return [...new Set(partitions.map(({ method }) => method))].join(', ');
 }
 
 function inferenceCounts({ operations }: PictureData): string {
