@@ -11,7 +11,7 @@ const LIST_MODULES = new URL('./list-modules.test.support.mjs', import.meta.url)
 const STORE_OR_SIMULATOR =
   /\/packages\/(?:kv-server|client|replica|storage-fs|transport-ws|core\/\w+\/testing|chaos\/\w+\/(?:seaworthy|simulator))\//;
 /** The small helpers that the runner shares with the client. */
-const SHARED = /\/client\/\w+\/(?:internal|util\/nearest|bench\/histogram)\./;
+const SHARED = /\/client\/\w+\/(?:internal|util\/(?:nearest|byte-strings)|text\/[\w-]+|bench\/histogram)\./;
 
 let folder: string;
 
@@ -81,7 +81,7 @@ describe('no module of the store or the simulator is loaded', () => {
 
 it('a test file can import the whole package even in a folder where the package is not installed', async () => {
   const file = join(folder, 'whole.mjs');
-  await writeFile(file, "import { seaworthyServer } from '@seaworthy/chaos';");
+  await writeFile(file, "import { simulate } from '@seaworthy/chaos';");
   const { output, foreign } = await run('cli.ts', 'run', file);
   expect(output).toContain('has no `export default defineTest');
   expect(foreign).not.toEqual([]);

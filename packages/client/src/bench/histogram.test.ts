@@ -80,12 +80,10 @@ describe('a histogram', () => {
     [{ ...new Histogram().toJSON(), buckets: [[5, -1]] }],
     [{ ...new Histogram().toJSON(), more: 1 }],
   ])('refuses %j as a histogram', (json) => {
-    expect(() => Histogram.fromJSON(json)).toThrow(expect.objectContaining({ code: 'invalid_argument' }));
+    expect(() => Histogram.fromJSON(json)).toThrow(TypeError);
   });
 
   it.each([0, -1, 100.1, NaN])('refuses %d as a percentile', (percent) => {
-    expect(() => new Histogram().percentile(percent)).toThrow(
-      expect.objectContaining({ code: 'invalid_argument' }),
-    );
+    expect(() => new Histogram().percentile(percent)).toThrow(RangeError);
   });
 });

@@ -1,4 +1,4 @@
-import { invalidArgument } from '../errors.ts';
+// This file imports nothing, because the chaos runner loads it through `internal.ts` and must not load the client.
 
 /** One microsecond. Lower latencies are counted as this value. */
 const LOWEST_MS = 0.001;
@@ -68,7 +68,7 @@ export class Histogram {
    */
   percentile(percent: number): number {
     if (!(percent > 0 && percent <= 100))
-      throw invalidArgument(`expected a percentile above 0 and up to 100, got ${percent}`);
+      throw new RangeError(`expected a percentile above 0 and up to 100, got ${percent}`);
     // Without the rounding, 99.9 % of 1000 would be 999.0000000000001.
     const rank = Math.ceil(Number(((percent * this.#count) / 100).toFixed(6)));
     let below = 0;
@@ -94,9 +94,9 @@ export class Histogram {
     return { subBuckets: SUB_BUCKETS, minMs: this.min, maxMs: this.#max, sumMs: this.#sum, buckets };
   }
 
-  /** Parses the output of {@link Histogram.toJSON}. Throws `invalid_argument` for anything else. */
+  /** Parses the output of {@link Histogram.toJSON}. Throws a `TypeError` for anything else. */
   static fromJSON(json: unknown): Histogram {
-    if (!isHistogram(json)) throw invalidArgument('not a histogram written by toJSON');
+    if (!isHistogram(json)) throw new TypeError('not a histogram written by toJSON');
     const { minMs, maxMs, sumMs, buckets } = json;
     const histogram = new Histogram();
     for (const [bucket, count] of buckets) {
