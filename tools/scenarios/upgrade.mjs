@@ -1,7 +1,7 @@
-// Upgrades the nodes of a cluster from an older release to this checkout, one at a time, while clients write.
+// Upgrades the nodes of a cluster from an older release to this checkout, one at a time, while clients write. The older
+// release must be one that docs/operating/upgrade.md allows for a rolling upgrade.
 // npx nx run tools:upgrade [--from DIRECTORY: a built checkout, instead of the last release]
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -35,13 +35,10 @@ async function write(kv, key, load) {
   }
 }
 
-/**
- * The highest feature level of a built checkout. The first release has level 1, and lacks the module that defines the
- * level.
- */
+/** The highest feature level of a built checkout. */
 async function featureLevelOf(checkout) {
   const module = resolve(checkout, 'packages/kv-server/dist/machine/entries/level.js');
-  return existsSync(module) ? (await import(pathToFileURL(module).href)).NEWEST_LEVEL : 1;
+  return (await import(pathToFileURL(module).href)).NEWEST_LEVEL;
 }
 
 async function checkOlderIsRefused(cluster, kv, from) {
@@ -101,10 +98,7 @@ await inDirectory(undefined, async (directory) => {
   );
 
   const [olderLevel, level] = await Promise.all([from, HERE].map(featureLevelOf));
-  assert.ok(
-    level > 1 && level >= olderLevel,
-    `this checkout has feature level ${level}, the older one ${olderLevel}`,
-  );
+  assert.ok(level >= olderLevel, `this checkout has feature level ${level}, the older one ${olderLevel}`);
   if (olderLevel < level) await checkOlderIsRefused(cluster, kv, from);
   else console.log(`both releases have feature level ${level}, so the older one need not be refused`);
   await kv.close();

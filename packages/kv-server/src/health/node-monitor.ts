@@ -29,7 +29,8 @@ const STALLED_MS = 30_000;
 const SLOW_WRITE_MS = 5_000;
 /**
  * How long a starting node waits for the feature level to rise before it reports itself ready. The wait is limited
- * because the level cannot rise while a member is down.
+ * because the leader may be waiting for a member that is down, and a rolling upgrade must be able to replace
+ * that leader.
  */
 const LEVEL_WAIT_MS = 5_000;
 const NO_READS =

@@ -19,8 +19,7 @@ export interface NodeReport {
   readonly impatience: number;
   /** The number of requests since the node started. */
   readonly requests: number;
-  /** Absent if the node runs an earlier release. */
-  readonly writes?: Readonly<WritesDone>;
+  readonly writes: Readonly<WritesDone>;
   /** Open connections of clients. */
   readonly connections: number;
   /** Bytes of keys and values. */

@@ -12,7 +12,7 @@ import { KvService } from './kv-service.ts';
 
 const KEY = bytes('k');
 const TXN: Request = { op: 'txn', body: bodyOf(put('k', 'a')) };
-const QUERY: Request = { op: 'query', body: bodyOf({ do: 'leases' }) };
+const QUERY: Request = { op: 'query', body: bodyOf({ do: 'leases' }), serializable: false };
 
 /** A service whose data is at `level`, in a cluster with a member that has not reported which levels it supports. */
 function setUp(level: number, leader: 'n1' | 'n2' | null) {
@@ -75,7 +75,7 @@ describe('below the serving level', () => {
   it('a follower still reads single keys, and redirects writes to its leader', () => {
     const { clock, send, codes } = setUp(5, 'n2');
     send(TXN, false);
-    send({ op: 'get', key: KEY });
+    send({ op: 'get', key: KEY, serializable: false });
     clock.runDeferred();
     expect(codes()).toEqual(['not_leader', 'ok']);
   });

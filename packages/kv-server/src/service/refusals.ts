@@ -39,7 +39,7 @@ export function isRefusal(thrown: unknown): thrown is ErrorReply {
   return typeof thrown === 'object' && thrown !== null && 'leaderUrl' in thrown;
 }
 
-/** A refusal with a retry delay in milliseconds. Older clients ignore the extra field. */
+/** A refusal with a retry delay in milliseconds. */
 export interface LateRefusal extends ErrorReply {
   readonly retryAfterMs: number;
 }

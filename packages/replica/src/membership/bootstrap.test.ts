@@ -72,6 +72,7 @@ class FakeNetwork {
       sees: { ...bootstrap.sees },
       members: null,
       leader: null,
+      state: 'waiting',
     };
   }
 

@@ -123,14 +123,6 @@ export class MemoryTransport implements Transport {
     return this.#closed ? null : this.#handler;
   }
 
-  /**
-   * Records the facts that `peer` reports about itself. Programs written for the first release may call this
-   * themselves.
-   */
-  learn(peer: NodeId, facts: PeerFacts): void {
-    this.#known.set(peer, { facts, address: this.#known.get(peer)?.address ?? null });
-  }
-
   /** @internal Receives the handshake of `peer`. Returns the judge's objection, if any. */
   meet(peer: MemoryTransport): PeerRejection | null {
     const { id, facts, address } = peer;

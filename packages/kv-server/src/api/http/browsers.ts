@@ -12,7 +12,7 @@ import { isOfAllowedOrigin } from '../../service/auth/caller.ts';
 import { HttpError } from './http-error.ts';
 
 const FORM_CONTENT_TYPES = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;
-/** Paths on which the first release accepted any `Origin`; non-browser clients may still send one. */
+/** Paths on which only browsers are refused for their `Origin`, because some other clients send that header too. */
 const OPEN_PATHS = /^\/v1\/(?:kv|sessions)(?:[/?]|$)/;
 const BROWSER_ENGINE = /AppleWebKit\/|Gecko\//;
 /** Names that an attacker cannot register in public DNS: names without a dot, and private-use domains. */

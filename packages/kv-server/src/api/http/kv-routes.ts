@@ -213,7 +213,7 @@ function valueHandler(service: KvService, op: 'put' | 'append'): Handler {
       const value = type === RAW ? await read() : await readValue(service, read);
       if (isPlain) return writeResponse(await execute(service, context, { op, key, value }, idempotencyKey));
       if (op === 'put' && lease === 0 && isCreation(conditions)) {
-        // Unlike a transaction, `cas` also works while members of the first release are in the cluster.
+        // A `cas` does the same as the transaction below, with less work.
         const creation = { op: 'cas', expected: null, key, value } as const;
         const answer = await execute(service, context, creation, idempotencyKey);
         if (!answer.succeeded) throw preconditionFailed('if-none-match', answer.revision);

@@ -4,9 +4,9 @@ import type { Clock } from '@seaworthy/core';
 const RECONNECT_MS = 10_000;
 
 /**
- * The addresses of clients that were recently redirected to the leader. Clients of the first release never request
- * forwarding. If such a client reconnects soon after a redirect, the server assumes that it could not reach the leader,
- * and forwards its writes.
+ * The addresses of clients that were recently redirected to the leader. A client need not implement the frame that
+ * requests forwarding. If a client reconnects soon after a redirect, the server assumes that it could not reach the
+ * leader, and forwards its writes.
  */
 export class RecentRedirects {
   readonly #clock: Clock;

@@ -1,14 +1,11 @@
 import { connect, type Client } from '@seaworthy/client';
-import { decodeReply } from '@seaworthy/client/wire';
 import type { Address, Warning } from '@seaworthy/replica/internal';
 import { freePort, until } from '@seaworthy/test-support';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 
 import { putRequest } from '../../api/etcd/messages.ts';
-import { EncodedRefusals } from '../../api/native/encoded-refusals.ts';
 import { startServer } from '../../server/kv-server.ts';
 import type { ServerCall, ServerInterceptor } from '../../service/intercept/interceptor.ts';
-import { refusal } from '../../service/refusals.ts';
 import { grpcStatus, sendLines } from '../../testing/raw-clients.ts';
 import { ServerCluster, startAlone } from '../../testing/server-cluster.ts';
 
@@ -274,12 +271,6 @@ it('a stopping server answers a request that is waiting for an interceptor', asy
   await until('the write to wait', () => alone.service.inFlight === 1);
   alone.service.refuseNew();
   expect(await (await response).json()).toMatchObject({ code: 'shutting_down' });
-});
-
-it("an interceptor's refusal has a code that clients of earlier releases do not retry", () => {
-  const bytes = new EncodedRefusals().encode(refusal('refused', 'no'));
-  expect(JSON.parse(Buffer.from(bytes.subarray(4)).toString())).toMatchObject({ code: 'invalid_request' });
-  expect(decodeReply(bytes)).toMatchObject({ refusal: { code: 'refused' } });
 });
 
 it.each([[pass], [null], [[1]], [Array(1)]])(

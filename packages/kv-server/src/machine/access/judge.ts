@@ -84,7 +84,7 @@ export function lacksRoot(user: string): ErrorReply {
   return denial('permission_denied', `${user} lacks the role ${ROOT}`);
 }
 
-export function noSession(session: number, { user }: Sender): ErrorReply {
+function noSession(session: number, { user }: Sender): ErrorReply {
   return denial('session_expired', `${user} has no session ${session}`);
 }
 

@@ -15,7 +15,7 @@ const REMOVED: Leaderless = { ...SELF, member: { ...SELF.member, removed: true }
 
 function empty(name: string): PeerInfo {
   const unsettled = { place: null, party: 1, sees: {}, members: null, leader: null };
-  return { name: nodeId(name), life: name, release: '', address: name, ...unsettled };
+  return { name: nodeId(name), life: name, release: '', address: name, state: 'waiting', ...unsettled };
 }
 
 function member(name: string, identity: string, rest: Partial<PeerInfo> = {}): PeerInfo {

@@ -44,11 +44,6 @@ class QuietPhase {
   /** The events that the watches have reported, in the format of `eventName`. */
   readonly #events = new Set<string>();
   #openDemands = 0;
-  /**
-   * False if the cluster does not support watches and leases yet, because a member was lost before the leader could
-   * raise the feature level.
-   */
-  #isUpgraded = true;
 
   constructor(world: StoreWorld) {
     this.#world = world;
@@ -77,7 +72,7 @@ class QuietPhase {
    * sync that was set up to fail, or a repair by an operator.
    */
   get #isDisturbed(): boolean {
-    return !this.#isUpgraded || describeCluster(this.#world) !== this.#cluster;
+    return describeCluster(this.#world) !== this.#cluster;
   }
 
   async #perform(work: QuietWork, key: string): Promise<void> {
@@ -173,7 +168,6 @@ class QuietPhase {
       stays: true,
     });
     const onReply = (reply: Reply): void => {
-      if (!reply.ok && reply.refusal.code === 'upgrade_incomplete') this.#isUpgraded = false;
       if (!reply.ok) return this.#world.note(`the quiet watch of ${node.id} ends: ${reply.refusal.message}`);
       for (const { key, version } of changesOf(reply.answer).told.flatMap(({ changes }) => changes))
         this.#events.add(eventName(version === 0 ? 'expiry' : 'put', key, node));
