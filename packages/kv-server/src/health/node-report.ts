@@ -19,13 +19,14 @@ export interface NodeReport {
   readonly impatience: number;
   /** The number of requests since the node started. */
   readonly requests: number;
-  readonly writes: Readonly<WritesDone>;
+  /** Absent in old recordings. */
+  readonly writes?: Readonly<WritesDone>;
   /** Open connections of clients. */
   readonly connections: number;
   /** Bytes of keys and values. */
   readonly liveBytes: number;
-  /** The bytes that count against the quota. */
-  readonly quotaUsedBytes: number;
+  /** Absent in old recordings, in which the quota applies to `liveBytes`. */
+  readonly quotaUsedBytes?: number;
   /** The quota in bytes, or 0 if there is no limit. */
   readonly quotaBytes: number;
   /** The conditions that need an operator's attention. */

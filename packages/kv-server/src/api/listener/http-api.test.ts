@@ -250,6 +250,7 @@ describe('an invalid HTTP request', () => {
 describe('the HTTP API, when Raft refuses a request,', () => {
   it('redirects clients to the leader, and keeps their query', async () => {
     const { call, node } = setUp();
+    node.raiseLevel();
     node.error = notLeader('n2');
     const answer = await call('GET', '/v1/kv/a%2Fb?encoding=base64');
     expect(answer).toMatchObject({
@@ -261,6 +262,7 @@ describe('the HTTP API, when Raft refuses a request,', () => {
 
   it('tells clients to retry while no leader is known', async () => {
     const { call, node } = setUp();
+    node.raiseLevel();
     node.error = notLeader(null);
     const answer = await call('PUT', '/v1/kv/a', { value: 'x' });
     expect(answer).toMatchObject({ status: 503, body: { code: 'not_leader', leader: null } });
@@ -274,6 +276,7 @@ describe('the HTTP API, when Raft refuses a request,', () => {
     ['corrupt_state', 500, false],
   ] as const)('answers the error %s with status %i', async (code, status, retryable) => {
     const { call, node } = setUp();
+    node.raiseLevel();
     node.error = new RaftError(code, 'why');
     expect(await call('PUT', '/v1/kv/a', { value: 'x' })).toMatchObject({
       status,

@@ -44,7 +44,7 @@ function render(): VNode {
 function storageCard(frame: Frame): VNode {
   const report = newestReport(frame);
   if (report === null) return card({ title: 'Storage' }, emptyState('Not known', 'No node responds.'));
-  const { liveBytes, quotaBytes, quotaUsedBytes, status, conditions } = report;
+  const { liveBytes, quotaBytes, quotaUsedBytes = liveBytes, status, conditions } = report;
   const isNearlyFull = conditions.some(({ name }) => name === 'quota');
   const share = quotaUsedBytes / quotaBytes;
   return card(

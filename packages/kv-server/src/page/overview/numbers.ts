@@ -39,12 +39,13 @@ function perSecond(counterOf: (report: State) => number | undefined): Metric {
 }
 
 export const requestRate: Metric = perSecond(({ requests }) => requests);
-export const writeRate: Metric = perSecond(({ writes }) => writes.count);
+export const writeRate: Metric = perSecond(({ writes }) => writes?.count);
 
 /** The mean latency of writes in milliseconds; null if there were none. */
 export const writeMs: Metric = (frame, earlier) => {
   let [count, waitedMs] = [0, 0];
   for (const { now, before } of intervalsOf(frame, earlier)) {
+    if (!now.writes || !before.writes) continue;
     count += now.writes.count - before.writes.count;
     waitedMs += now.writes.waitedMs - before.writes.waitedMs;
   }
