@@ -32,9 +32,9 @@ import { KeyValueStore } from './keys/key-value-store.ts';
 import { RecordPages } from './keys/record-pages.ts';
 import { renumber } from './keys/renumber.ts';
 import { Leases } from './leases/leases.ts';
-import { rulesAt, type LevelRules } from './level-rules.ts';
+import { rulesAt } from './level-rules.ts';
 import { readKey } from './read-key.ts';
-import { refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
+import { NO_ACCESS, NO_TRANSACTIONS, refusal, refusalOf, resultOf, success, unreadable } from './replies.ts';
 import { answerOrSession } from './sessions/once.ts';
 import { REPLY_FORMAT } from './sessions/reply-format.ts';
 import { readSnapshot } from './snapshot/read-snapshot.ts';
@@ -67,7 +67,6 @@ export class KvStateMachine implements StateMachine<Replies> {
   #alarms = new Alarms();
   #marks = new HistoryCheckpoints();
   #level = 1;
-  #rules: LevelRules = rulesAt(1);
   #keepsOrder = false;
   #logTime = 0;
   #lastIndex = 0;
@@ -269,13 +268,14 @@ export class KvStateMachine implements StateMachine<Replies> {
       this.#access = restored.access;
       this.#alarms = new Alarms(restored.alarms);
       this.#marks = new HistoryCheckpoints(restored.marks);
-      this.#setLevel(restored.level);
+      this.#level = restored.level;
       this.#keepsOrder = restored.keepsOrder;
       this.#logTime = restored.logTime;
       this.#lastIndex = restored.lastIndex;
       this.#floor = restored.floor;
       this.#sessionBase = restored.sessionBase;
       this.#use(restored.settings);
+      this.onLevel();
       this.onChange();
     });
   }
@@ -324,7 +324,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     const bounds = boundsOf(data);
     if (bounds === null)
       return [unreadable(index, this.#level, new WireError('invalid_request', 'the batch is malformed'))];
-    const { hasTraces, checksSenders, limitsWork } = this.#rules;
+    const { hasTraces, checksSenders, limitsWork } = rulesAt(this.#level);
     const replies: Reply[] = [];
     const first = hasTraces && isTraces(data, bounds[0] as number) ? 2 : 0;
     let sender: Sender | null = null;
@@ -363,7 +363,7 @@ export class KvStateMachine implements StateMachine<Replies> {
    */
   #limitMemory(): void {
     this.#sessions.limitAnswers(this.#settings.maxAnswerMemoryBytes ?? Infinity);
-    if (this.#rules.keepsHistory) limitHistory(this.#store, this.#settings);
+    if (rulesAt(this.#level).keepsHistory) limitHistory(this.#store, this.#settings);
   }
 
   #applyCommand(index: number, data: Uint8Array, start: number, end: number, sender: Sender | null): Reply {
@@ -386,7 +386,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#logTime = Math.max(this.#logTime, time);
     const now = this.#logTime;
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
-    if (!this.#rules.keepsHistory || time === 0) return;
+    if (!rulesAt(this.#level).keepsHistory || time === 0) return;
     if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level);
     if (now < this.#marks.dueAt) return;
     const old = this.#marks.advance(now, this.revision, historyMsOf(this.#settings));
@@ -415,8 +415,7 @@ export class KvStateMachine implements StateMachine<Replies> {
       return unreadable(index, this.#level, new WireError('invalid_request', 'a change of access'));
     if ('refused' in wanted) return refusal('invalid_request', wanted.refused);
     const { change, time } = wanted;
-    if (!this.#rules.hasAccessControl)
-      return refusal('upgrade_incomplete', 'access control waits until all members know it');
+    if (!rulesAt(this.#level).hasAccessControl) return NO_ACCESS;
     this.#advance(time);
     const refused = whyChangeRefused(this, wanted, sender);
     if (refused !== null) return refused;
@@ -433,15 +432,10 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   #applyLevel(index: number, level: number): Reply {
     checkLevel(index, level);
-    if (!this.#rules.keepsHistory && rulesAt(level).keepsHistory) this.#store.keepHistory();
-    this.#setLevel(Math.max(this.#level, level));
-    return success(this.revision);
-  }
-
-  #setLevel(level: number): void {
-    this.#level = level;
-    this.#rules = rulesAt(level);
+    if (!rulesAt(this.#level).keepsHistory && rulesAt(level).keepsHistory) this.#store.keepHistory();
+    this.#level = Math.max(this.#level, level);
     this.onLevel();
+    return success(this.revision);
   }
 
   #applySuccession(index: number, { floor: wanted, committed }: Succession): Reply {
@@ -502,8 +496,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   }
 
   #transact(index: number, { body, time }: CommandReader): Reply {
-    if (!this.#rules.hasTransactions)
-      return refusal('upgrade_incomplete', 'transactions wait until all members know them');
+    if (!rulesAt(this.#level).hasTransactions) return NO_TRANSACTIONS;
     let transaction: Transaction;
     try {
       transaction = decodeLoggedTransaction(body);

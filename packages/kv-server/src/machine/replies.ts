@@ -10,6 +10,16 @@ import { UnreadableEntryError } from './entries/level.ts';
 import { rulesAt } from './level-rules.ts';
 import { Refused, type RefusalDetails } from './refused.ts';
 
+// The replies to entries that came before their feature level. A session may store them, so their text never changes.
+export const NO_ACCESS: Reply = refusal(
+  'upgrade_incomplete',
+  'access control waits until all members know it',
+);
+export const NO_TRANSACTIONS: Reply = refusal(
+  'upgrade_incomplete',
+  'transactions wait until all members know them',
+);
+
 /** Converts a `Refused` or a `WireError` to a reply; rethrows any other error. */
 export function refusalOf(error: unknown): Reply {
   if (error instanceof Refused) return refusal(error.code, error.message, error.details);

@@ -36,11 +36,12 @@ import {
   RECOVERING,
   refusal,
   refusalOf,
+  STOPPING,
   TOO_MANY_WRITES,
   whyNoKey,
   withoutLength,
 } from './refusals.ts';
-import { readBody, type BodyRequest } from './request-body.ts';
+import { readBody } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import { reserveAnswer } from './reserve-answer.ts';
@@ -110,12 +111,7 @@ export class KvService {
     this.memoryGuard = new MemoryGuard(options);
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.handoverGate = new HandoverGate(options.clock);
-    this.#levelGate = new LevelGate({
-      clock: options.clock,
-      stateMachine: options.stateMachine,
-      whyLeaderless: () => (this.#leader === null ? notLeading(null, options.findUrl) : null),
-      inOrder: (run) => this.together(run),
-    });
+    this.#levelGate = new LevelGate(options, this);
     this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
       this.#write('close-session', tick, done, TRUSTED),
     );
@@ -123,7 +119,7 @@ export class KvService {
     this.#tracer = options.tracer ?? null;
     const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
-      whenServing: (respond, run) => this.#whenServing(respond, run),
+      whenServing: (respond, run) => this.#levelGate.pass(respond, run),
       canCatchUp: () => this.#leader !== null && !this.#leaderTasks.isSettled,
       follows: () => !this.#leads && this.#leader !== null,
       write: (entry, respond, sender) => {
@@ -257,27 +253,11 @@ export class KvService {
     const credit = client?.credit;
     if (credit !== undefined)
       respond = this.bulkThrottle.follow(credit, this.#request, encoded.length, isLightClient, respond);
-    if (this.#levelGate.isOpen) this.#dispatch(op, encoded, respond, context);
-    else this.#awaitLevel(op, encoded, respond, context);
-  }
-
-  /** Handles an admitted command that arrives before the cluster has reached the level at which it serves. */
-  #awaitLevel(op: Operation, encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
-    // A single key is read in the same way at every level, so the read waits only to stay behind earlier requests.
-    if (op === 'get' && this.#levelGate.waiting === 0) return this.#dispatch(op, encoded, respond, context);
-    const isRead = op === 'get' || op === 'query' || op === 'watch';
-    const redirect = isRead ? null : this.#whyNoWrites(context.forwardWrites ?? false);
-    if (redirect !== null) return this.#refuse(respond, redirect);
-    this.#whenServing(respond, () => {
+    if (this.#levelGate.isOpenFor(op)) return this.#dispatch(op, encoded, respond, context);
+    this.#levelGate.passCommand(op, this.#whyNoWrites(context.forwardWrites ?? false), respond, () => {
       this.#request.read(encoded);
       this.#dispatch(op, encoded, respond, context);
     });
-  }
-
-  #whenServing(respond: ReplyCallback, run: () => void): void {
-    const closed = this.#whyClosed();
-    if (closed !== null) return this.#refuse(respond, closed);
-    this.#levelGate.pass((why) => (why === null ? run() : this.#refuse(respond, why)));
   }
 
   /** Carries out the command that `#request` has just read. */
@@ -288,9 +268,7 @@ export class KvService {
         const { caller, delaysGets = false, isCancelled, gate } = context;
         const whenWritable = delaysGets ? context.whenWritable : undefined;
         const read = { key, isQuery: false, respond, whenWritable, isCancelled, caller, encoded, gate };
-        if (isSerializable) this.#reads.answer(read);
-        else this.#batcher.read(read);
-        return;
+        return isSerializable ? this.#reads.answer(read) : this.#batcher.read(read);
       }
       case 'txn':
       case 'query':
@@ -317,10 +295,10 @@ export class KvService {
     const end = (reply: Reply): void => onChanges(reply, false);
     const isAudited = this.#audit !== null && caller !== 'trusted';
     const refuse = isAudited ? this.#audit.follow(caller, encoded, end) : end;
-    const closed = this.#whyClosed();
+    const closed = this.#whyClosed() ?? this.#levelGate.whyRefused();
     if (closed !== null) this.#refuse(refuse, closed);
     else if (this.#admit(encoded, refuse) !== null) {
-      const request = this.#readBody('watch', this.#request.body);
+      const request = readBody('watch', this.#request.body, this.limits, false);
       if (request.op === 'watch') {
         const audited = isAudited ? this.#audit.followWatch(caller, encoded, onChanges) : onChanges;
         return this.watchService.open(request.watch, encoded, audited, context);
@@ -339,7 +317,7 @@ export class KvService {
   ): void {
     const { caller, whenWritable: whenRead = alwaysWritable, isCancelled, gate } = context;
     const { body: key, isSerializable } = this.#request;
-    const request = this.#readBody(op, key, context.isWide);
+    const request = readBody(op, key, this.limits, context.isWide ?? false);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') return this.watchService.poll(request.watch, encoded, respond, context);
     const { transaction, usesOrder } = request;
@@ -361,11 +339,6 @@ export class KvService {
     const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
-  }
-
-  #readBody(op: 'txn' | 'query' | 'watch', body: Uint8Array, isWide = false): BodyRequest {
-    const why = this.#levelGate.whyRefused();
-    return why === null ? readBody(op, body, this.limits, isWide) : { op: 'refused', refusal: why };
   }
 
   #takeCopying(
@@ -461,7 +434,7 @@ export class KvService {
   /** Refuses new requests from now on. Requests in flight continue. */
   refuseNew(): void {
     this.#stopping = true;
-    this.#levelGate.release(this.#whyClosed());
+    this.#levelGate.refuseIfHopeless();
     this.handoverGate.open();
     this.#stopTimers();
     this.watchService.watches.close();
@@ -479,9 +452,8 @@ export class KvService {
 
   #whyClosed(): ErrorReply | null {
     if (this.#node === null) return RECOVERING;
-    if (this.#stopping) return refusal('shutting_down', 'this server is stopping');
-    const { maxInFlight = DEFAULT_MAX_IN_FLIGHT } = this.#options;
-    if (this.inFlight < maxInFlight) return null;
+    if (this.#stopping) return STOPPING;
+    if (this.inFlight < (this.#options.maxInFlight ?? DEFAULT_MAX_IN_FLIGHT)) return null;
     return refusal('busy', `too many open requests: ${this.inFlight}`);
   }
 
@@ -523,7 +495,7 @@ export class KvService {
     this.#leader = leader;
     this.startup.hasHadLeader ||= leader !== null;
     this.watchService.watches.follow(leader !== null);
-    if (leader === null) this.#levelGate.release(notLeading(null, this.#options.findUrl));
+    this.#levelGate.refuseIfHopeless();
     this.#leaderTasks.stop();
     if (this.#leads) this.#leaderTasks.start(node);
     // This must come last, because the writes that were held back need the new leader's log time.

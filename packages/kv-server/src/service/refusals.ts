@@ -102,3 +102,5 @@ export const NO_MEMORY_FOR_ANSWER: ErrorReply = refusal(
   'busy',
   'the server has too little memory for the answer; try again, or ask for fewer keys',
 );
+
+export const STOPPING: ErrorReply = refusal('shutting_down', 'this server is stopping');
