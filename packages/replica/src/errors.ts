@@ -21,6 +21,7 @@ export interface ProposalId {
  *   earlier attempt may have run the command.
  * - `proposal_conflict`: the session and sequence number were used for another command.
  * - `snapshot_failed`: `takeSnapshot` could not create or store a snapshot; `cause` says why.
+ * - `replay_pending`: `stateMachine` was used after a restart, before the member had applied its log again.
  * - `invalid_argument`: the call itself is wrong.
  * - `invalid_state_machine`: the state machine violates its interface, or a replay gave other results than before.
  * - `apply_failed`: the state machine threw in `apply`; the replica stops.
@@ -41,6 +42,7 @@ export type ReplicaErrorCode =
   | 'session_expired'
   | 'proposal_conflict'
   | 'snapshot_failed'
+  | 'replay_pending'
   | 'invalid_argument'
   | 'invalid_state_machine'
   | 'apply_failed'

@@ -71,8 +71,8 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
   readonly #replay: Replay;
   /** The index up to which the log was known to be committed before this start. */
   #committed = 0;
+  #isReplayed = false;
   #isOpen = false;
-  #hasWarnedOfLook = false;
   #failure: Error | null = null;
   #stopped: Promise<void> | null = null;
   #settleClosed: () => void = () => undefined;
@@ -143,7 +143,12 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
           cause: failure,
         },
       );
-    if (!this.#replay.isOpen) this.#warnOfLook();
+    // A program that took this state for the whole one could overwrite what it had stored.
+    if (this.#isBehind && !this.#replay.isApplying)
+      throw new ReplicaError(
+        'replay_pending',
+        "replica.stateMachine is incomplete, because this member has not applied its log since the restart. Await replica.ready() first, or set the option replay: 'before'. To set up the state machine, use the object that you passed to startReplica()",
+      );
     return this.#machine.user;
   }
 
@@ -307,7 +312,10 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   /** Whether entries that were committed before this start have yet to be applied. */
   get #isBehind(): boolean {
-    return this.node !== null && this.node.status().applied < this.#committed;
+    // Once the replay is over, the node is no longer asked, since every use of `stateMachine` comes here.
+    if (this.node === null || this.#isReplayed) return false;
+    this.#isReplayed = this.node.status().applied >= this.#committed;
+    return !this.#isReplayed;
   }
 
   /** Lets the node apply all commands, from its next task on. */
@@ -386,16 +394,6 @@ export class LocalReplica<Machine extends AnyStateMachine> implements Replica<Ma
 
   #warn(code: string, message: string): void {
     this.#events.emit({ type: 'warning', code, message });
-  }
-
-  /** The look cannot be refused, because a program may need its machine in order to set it up. */
-  #warnOfLook(): void {
-    if (this.#hasWarnedOfLook || !this.#isBehind) return;
-    this.#hasWarnedOfLook = true;
-    this.#warn(
-      'replay_pending',
-      "replica.stateMachine was used before the log was applied, so its state may be incomplete. Await replica.ready() first, or set the option replay: 'before'",
-    );
   }
 
   /**

@@ -131,7 +131,7 @@ describe('the time of the replay', () => {
     const start = await stoppedAt120();
     const machine = account();
     await using replica = await start('a', machine, PATIENT);
-    expect([replica.stateMachine, replica.level, replica.metrics(), replica.closed]).not.toContain(undefined);
+    expect([replica.level, replica.metrics(), replica.closed]).not.toContain(undefined);
     await untilLeading(replica);
     expect(machine.total).toBe(0);
     await call(replica);
@@ -151,13 +151,18 @@ describe('the time of the replay', () => {
     },
   );
 
-  it('a look at the state before the replay gives one warning', async () => {
+  it('the state is refused until the replay has ended, except to apply', async () => {
     const start = await stoppedAt120();
-    const onEvent = vi.fn<(event: ReplicaEvent) => void>();
-    await using replica = await start('a', account(), { ...PATIENT, onEvent });
-    expect([replica.stateMachine.total, replica.stateMachine.total]).toEqual([0, 0]);
-    const warnings = onEvent.mock.calls.flat().filter(({ type }) => type === 'warning');
-    expect(warnings).toEqual([expect.objectContaining({ code: 'replay_pending' })]);
+    const totals: number[] = [];
+    const machine = account(() => (totals.push(replica.stateMachine.total), 2));
+    await using replica: Replica<typeof machine> = await start('a', machine, PATIENT);
+    const pending = expect.objectContaining({ code: 'replay_pending' }) as Error;
+    expect(() => replica.stateMachine).toThrow(pending);
+    const ready = replica.ready();
+    expect(() => replica.stateMachine).toThrow(pending);
+    await ready;
+    expect(replica.stateMachine.total).toBe(120);
+    expect(totals).toEqual([0, 20, 60]);
   });
 
   it('a member without a call or a majority applies the log after ten election timeouts', async () => {
@@ -491,8 +496,9 @@ describe("replay: 'before'", () => {
   it('a replica starts on a virtual clock that the test advances only after the start', async () => {
     const start = await stoppedAt120();
     const clock = new VirtualClock();
-    const replica = await start('a', account(), { ...BEFORE, clock });
-    await until('the replay', () => (clock.advance(10), replica.stateMachine.total === 120));
+    const machine = account();
+    const replica = await start('a', machine, { ...BEFORE, clock });
+    await until('the replay', () => (clock.advance(10), machine.total === 120));
     await stopOn(clock, replica);
   });
 

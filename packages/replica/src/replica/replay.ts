@@ -47,6 +47,7 @@ export class Replay implements StateMachine<Outcome> {
   #digest: AppliedDigest | undefined;
   /** Set while the node waits at a command. */
   #resume: (() => void) | null = null;
+  #isApplying = false;
   #resolveTrusted: () => void = () => undefined;
   #trusted: Promise<void> | null = new Promise((resolve) => (this.#resolveTrusted = resolve));
 
@@ -62,6 +63,11 @@ export class Replay implements StateMachine<Outcome> {
   /** Whether a committed command is being held back. */
   get isHolding(): boolean {
     return this.#resume !== null;
+  }
+
+  /** Whether the user's `apply` is running. */
+  get isApplying(): boolean {
+    return this.#isApplying;
   }
 
   /** Resolves once the state may be stored and shown to other members. Null from then on. */
@@ -136,7 +142,7 @@ export class Replay implements StateMachine<Outcome> {
   /** Applies entries that this member has applied without an error before this start. */
   #applyAgain(entries: readonly Entry[]): readonly Outcome[] {
     try {
-      return this.#machine.apply(entries);
+      return this.#applyNow(entries);
     } catch (error) {
       if (!(error instanceof ReplicaError) || error.code !== 'apply_failed') throw error;
       // The usual advice, to refuse the command, would change a result that has been acknowledged.
@@ -149,13 +155,22 @@ export class Replay implements StateMachine<Outcome> {
   }
 
   #applyAndNote(entries: readonly Entry[]): readonly Outcome[] {
-    const outcomes = this.#machine.apply(entries);
+    const outcomes = this.#applyNow(entries);
     // A higher level restarts the checksum. Until the next command, the earlier checksum is the one that covers results.
     if (this.#machine.hasResults) {
       const { term, index } = entries.at(-1) as Entry;
       this.#digest = { term, index, value: String(this.#machine.ownResults) };
     }
     return outcomes;
+  }
+
+  #applyNow(entries: readonly Entry[]): readonly Outcome[] {
+    this.#isApplying = true;
+    try {
+      return this.#machine.apply(entries);
+    } finally {
+      this.#isApplying = false;
+    }
   }
 
   #settle(): void {

@@ -138,8 +138,8 @@ export interface Leadership<Machine extends AnyStateMachine> {
 export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposable {
   /**
    * The local state, which may be stale. Use {@link Replica.read} to read the current state. Only `apply` may change
-   * the state. Using this property does not start the replay, so await {@link Replica.ready} first. Throws `stopped` once
-   * the state machine has made the replica fail.
+   * the state. After a restart, this property throws `replay_pending` until the log has been applied, so await
+   * {@link Replica.ready} first. It throws `stopped` once the state machine has made the replica fail.
    */
   readonly stateMachine: Machine;
   /** The level of the cluster, according to the entries that this member has applied. */
