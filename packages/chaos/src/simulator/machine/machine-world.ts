@@ -222,10 +222,11 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
   async #start({ host, loop, options, createTransport }: ProcessContext): Promise<ReplicaProcess> {
     const isOld = this.#old.has(host);
     const machine = this.checkedMachine(host);
+    const stateMachine = machine.adapter();
     const replica = await openReplica({
       ...options,
       ...(createTransport !== null && { createTransport }),
-      stateMachine: machine.adapter(),
+      stateMachine,
       compareEveryMs: COMPARE_EVERY_MS,
       onEvent: (event) => {
         if (event.type === 'diverged')
@@ -241,7 +242,7 @@ export class MachineWorld extends World<ReplicaProcess, MachinePlan> {
       stop: () => replica.stop(),
       replica,
       machine,
-      oldLevel: isOld ? (replica.stateMachine.level ?? 1) : null,
+      oldLevel: isOld ? (stateMachine.level ?? 1) : null,
       onEnd: new Set(),
     };
     if (!loop.isClosed) this.#processes.set(host, started);

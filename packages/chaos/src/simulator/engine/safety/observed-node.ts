@@ -73,5 +73,6 @@ export function assertProperty(condition: boolean, property: string, message: ()
   if (!condition) throw new ViolationError(property, message());
 }
 
-export const assertSafety: (condition: boolean, property: SafetyProperty, message: () => string) => void =
-  assertProperty;
+export function assertSafety(condition: boolean, property: SafetyProperty, message: () => string): void {
+  assertProperty(condition, property, message);
+}
