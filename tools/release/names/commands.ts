@@ -53,7 +53,7 @@ async function serverEntries(): Promise<Entry[]> {
       process.stdout,
       'write',
       () => command(['--help']),
-      (text: string) => (helps[name] = text),
+      (text: string) => (helps[name] = (helps[name] ?? '') + text),
     );
   return [...Object.keys(COMMANDS), 'help'].map((name) => {
     const help = helps[name];
