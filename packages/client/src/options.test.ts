@@ -40,6 +40,13 @@ describe('an unknown option', () => {
       await expect(keys.put('k', 'v', options as never)).rejects.toEqual(refusal(text));
   });
 
+  it('is not a method that the options inherit', async () => {
+    await using kv = unconnected();
+    const controller = new AbortController();
+    controller.abort();
+    await expect(kv.get('k', controller)).rejects.toMatchObject({ code: 'aborted' });
+  });
+
   it('counts as absent if it is undefined', async () => {
     const world = new World();
     await using kv = world.client();

@@ -55,13 +55,19 @@ export function optionsCheck<Options>(rules: Rules<Options>): OptionsCheck {
     for (const issue of schema.safeParse(options).error?.issues ?? []) {
       if (issue.code !== 'unrecognized_keys')
         throw invalidArgument(`expected ${String(issue.path[0])} to be ${issue.message}`);
-      const unknown = issue.keys.find((name) => Reflect.get(options, name) !== undefined);
+      const unknown = issue.keys.find((name) => isOption(options, name));
       if (unknown !== undefined)
         throw invalidArgument(
           `${method} has no option ${JSON.stringify(unknown)}; ${adviceOn(unknown, known())}`,
         );
     }
   };
+}
+
+/** An inherited method is no option. It belongs to an object that serves as options, such as an `AbortController`. */
+function isOption(options: object, name: string): boolean {
+  const value: unknown = Reflect.get(options, name);
+  return value !== undefined && (typeof value !== 'function' || Object.hasOwn(options, name));
 }
 
 function isEmpty(options: object): boolean {

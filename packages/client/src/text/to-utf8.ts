@@ -25,12 +25,15 @@ export function toUtf8(bytes: Uint8Array, name: string, unmarked = 'utf-8'): Buf
     parts.push(Buffer.from(decoder.decode()));
   } catch (cause) {
     const line = firstInvalidLine(bytes, encoding, at);
-    throw new EncodingError(`${name} is not valid ${encoding.toUpperCase()} in line ${line}`, { cause });
+    throw new EncodingError(
+      `${name} is not valid ${encoding.toUpperCase()} in line ${line}; save it as UTF-8`,
+      { cause },
+    );
   }
   // Such files often decode without an error, but to a text that their author never wrote.
   if (parts.some((part) => part.includes(0)))
     throw new EncodingError(
-      `${name} has zero bytes, so it is binary, UTF-32, or UTF-16 without a byte order mark`,
+      `${name} has zero bytes, so it is binary, UTF-32, or UTF-16 without a byte order mark; save it as UTF-8`,
     );
   return Buffer.concat(parts);
 }

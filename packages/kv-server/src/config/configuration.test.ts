@@ -327,7 +327,7 @@ describe('readConfiguration', () => {
     [
       'a file in Windows-1252',
       { argv: ['--config=c'], files: { c: Buffer.from('{\n"data-dir":"données"}', 'latin1') } },
-      /^config: .* c is not valid UTF-8 in line 2/,
+      /^config: .* c is not valid UTF-8 in line 2; save it as UTF-8/,
     ],
     ['a flag with replaced bytes', { argv: ['--data-dir=donn\uFFFDes'] }, /^data-dir: .*not UTF-8/],
     [

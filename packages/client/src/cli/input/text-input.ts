@@ -29,7 +29,7 @@ export async function decodeInput(
     return toUtf8(bytes, name, encoding);
   } catch (error) {
     if (!(error instanceof EncodingError)) throw error;
-    throw new UsageError(`${error.message}; save it as UTF-8, or name its encoding with --encoding`);
+    throw new UsageError(`${error.message}, or name its encoding with --encoding`);
   }
 }
 

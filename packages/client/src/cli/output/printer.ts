@@ -86,6 +86,6 @@ function explain(error: unknown): Explanation {
     return { message: `${error.message}${why}`, code, outcome, since };
   }
   if (error instanceof UsageError) return { message: error.message, code: error.code };
-  if (error instanceof EncodingError) return { message: `${error.message}; save it as UTF-8`, code: 'usage' };
+  if (error instanceof EncodingError) return { message: error.message, code: 'usage' };
   return { message: error instanceof Error ? error.message : String(error), code: 'internal' };
 }
