@@ -1,4 +1,4 @@
-import type { Entry, SnapshotBytes, StateMachine } from '@seaworthy/core';
+import type { Entry, LogPosition, SnapshotBytes, StateMachine } from '@seaworthy/core';
 
 import { messageOf, ReplicaError } from '../errors.ts';
 import { Sessions } from '../sessions/sessions.ts';
@@ -48,6 +48,8 @@ export class ReplicatedMachine<
    * `index`.
    */
   onDigest: ((index: number) => void) | null = null;
+  /** Called with the last value of the checksum of results, before the entry at `position` restarts it. */
+  onResultsEnd: ((position: LogPosition, value: number) => void) | null = null;
   /** Called while an entry with a reading of a member's clock is applied. */
   onClock: ((index: number, stamp: Stamp, isRequest: boolean) => void) | null = null;
   readonly #adapter: Adapter;
@@ -183,7 +185,7 @@ export class ReplicatedMachine<
         batch.add(entry, decoded);
       } else {
         batch.run();
-        batch.outcomes.push(this.#applyOwn(entry.index, decoded));
+        batch.outcomes.push(this.#applyOwn(entry, decoded));
       }
     }
     batch.run();
@@ -220,7 +222,8 @@ export class ReplicatedMachine<
   }
 
   /** Applies one of the replica's own entries, as opposed to a user's command. */
-  #applyOwn(index: number, entry: Exclude<ReplicaEntry, CommandEntry>): Outcome {
+  #applyOwn(position: LogPosition, entry: Exclude<ReplicaEntry, CommandEntry>): Outcome {
+    const { index } = position;
     const state = this.#state;
     const { sessions, clock, format } = state;
     switch (entry.type) {
@@ -248,21 +251,26 @@ export class ReplicatedMachine<
         state.format = Math.max(format, entry.format);
         return null;
       case 'level':
-        this.#raise(index, entry.level);
+        this.#raise(position, entry.level);
         return null;
       case 'digest':
-        if (entry.payload[0] === RESTART) state.results.restart();
+        if (entry.payload[0] === RESTART) this.#restartResults(position);
         this.onDigest?.(index);
         return null;
     }
   }
 
-  #raise(index: number, level: number): void {
+  #raise(position: LogPosition, level: number): void {
     if (level <= this.level) return;
-    this.#expectKnown(level, `entry ${index} of the log`);
+    this.#expectKnown(level, `entry ${position.index} of the log`);
     this.#state.level = level;
-    this.#state.results = new ResultsChecksum();
+    this.#restartResults(position);
     this.onLevel?.(level);
+  }
+
+  #restartResults(position: LogPosition): void {
+    if (this.hasResults) this.onResultsEnd?.(position, this.ownResults);
+    this.#state.results = new ResultsChecksum();
   }
 
   #expectKnown(level: number, where: string): void {

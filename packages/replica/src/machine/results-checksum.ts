@@ -42,10 +42,4 @@ export class ResultsChecksum {
     if (this.#since === 0) this.#since = index;
     this.#value = mix(this.#value, answer.type === 'json' ? jsonChecksum(result) : checksumOf(text)) >>> 0;
   }
-
-  /** Restarts the checksum, so that it begins with the next result. */
-  restart(): void {
-    this.#since = 0;
-    this.#value = 0;
-  }
 }

@@ -54,6 +54,12 @@ export interface ApplyBound {
 /** The checksum of a replica's results when it had applied the log up to this position. */
 export interface AppliedDigest extends LogPosition {
   readonly value: string;
+  /** The checksum restarts at some entries, for example when the level rises. These are its values before those entries. */
+  readonly ended?: readonly EndedChecksum[] | undefined;
+}
+
+export interface EndedChecksum extends LogPosition {
+  readonly value: number;
 }
 
 /** The metadata that a data directory stores beside log and snapshots. */
@@ -103,7 +109,14 @@ const schema: z.ZodType<MemberRecord> = z.object({
   applyBound: z
     .object({ commit: positionSchema, last: positionSchema, housekeeping: count.optional() })
     .optional(),
-  digest: positionSchema.and(z.object({ value: z.string() })).optional(),
+  digest: positionSchema
+    .and(
+      z.object({
+        value: z.string(),
+        ended: z.array(positionSchema.and(z.object({ value: z.number() }))).optional(),
+      }),
+    )
+    .optional(),
 });
 
 export function newRecord(life: string): MemberRecord {

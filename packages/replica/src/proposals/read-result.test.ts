@@ -57,7 +57,20 @@ it.each([
   [{ jobs: [null, new Job()] }, 'result.jobs[1] is an instance of Job'],
   [new Index(), 'result is an instance of Index'],
   [{ next: () => 1 }, 'result.next is a function'],
-  [{ items: [1].values() }, 'result.items is an instance of'],
+  [{ items: [1].values() }, 'result.items is an iterator'],
 ])('what a copy would change is refused with its path (%#)', (result, words) => {
   expect(() => copyOfResult(result)).toThrow(words);
+});
+
+it('the named properties of an array are copied too', () => {
+  const match = /(?<word>b+)/.exec('abbc');
+  const copy = copyOfResult(match);
+  expect([copy?.[0], copy?.index, copy?.groups?.['word']]).toEqual(['bb', 1, 'bb']);
+  expect(copy?.groups).not.toBe(match?.groups);
+});
+
+it('a very deep result is refused with that cause', () => {
+  let list: object | null = null;
+  for (let depth = 0; depth < 100_000; depth++) list = { next: list };
+  expect(() => copyOfResult(list)).toThrow('nested too deeply');
 });

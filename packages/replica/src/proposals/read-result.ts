@@ -2,6 +2,8 @@ import { types } from 'node:util';
 
 import { ReplicaError } from '../errors.ts';
 
+const INDEX = /^(?:0|[1-9]\d*)$/;
+
 /** Thrown at a value that cannot be copied. The path is completed while the stack unwinds. */
 class Uncopyable extends Error {
   path = '';
@@ -20,6 +22,12 @@ export function copyOfResult<Value>(result: Value): Value {
   try {
     return copyOf(result as object, new Map()) as Value;
   } catch (error) {
+    if (error instanceof RangeError)
+      throw new ReplicaError(
+        'invalid_argument',
+        'read() copies its result, but the result is nested too deeply. Return a flat form, such as an array',
+        { cause: error },
+      );
     if (!(error instanceof Uncopyable)) throw error;
     throw new ReplicaError(
       'invalid_argument',
@@ -51,6 +59,10 @@ function copyOf(value: object, copies: Map<object, unknown>): unknown {
     const copy = (value as unknown[]).slice();
     copies.set(value, copy);
     copy.forEach((item, at) => (copy[at] = child(item, at, copies)));
+    // `slice` leaves out named properties, such as `index` and `groups` of a match. They come after the elements.
+    const keys = Object.keys(value);
+    for (const key of keys.slice(keys.findLastIndex((each) => INDEX.test(each)) + 1))
+      Reflect.set(copy, key, child(Reflect.get(value, key), key, copies));
     return copy;
   }
   if (name === 'Map' && types.isMap(value)) {
@@ -69,6 +81,7 @@ function copyOf(value: object, copies: Map<object, unknown>): unknown {
   if (types.isTypedArray(value) && name === value[Symbol.toStringTag]) return value.slice();
   if (name === 'ArrayBuffer' && types.isArrayBuffer(value)) return value.slice(0);
   if (name === 'Date' && types.isDate(value)) return structuredClone(value);
+  if (Symbol.iterator in value && 'next' in value) throw new Uncopyable('an iterator');
   throw new Uncopyable(`an instance of ${name || 'a class'}`);
 }
 

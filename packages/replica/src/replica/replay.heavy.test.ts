@@ -288,6 +288,26 @@ describe.each(BOTH)('the check of the replay (%o)', (more) => {
     expect(await outcomeOf(start, account(), more)).toBe(120);
   });
 
+  it('a release that drops the behaviour of a level is refused while the log has its commands', async () => {
+    const start = await stoppedAt120(more);
+    // Commands of level 2 all return 0, so only the results of level 1 can reveal the change.
+    const release = (oldRate: number) => ({
+      ...account(),
+      level: 2,
+      apply(amount: number, { level }: ApplyContext): number {
+        this.total += amount * (level < 2 ? oldRate : 3);
+        return level < 2 ? this.total : 0;
+      },
+    });
+    {
+      await using replica = await start('a', release(2), more);
+      await replica.propose(10, { ...LONG, level: 2 });
+    }
+    expect(await outcomeOf(start, release(3), more)).toMatch(/other results/);
+    expect(await outcomeOf(start, release(2), more)).toBe(150);
+    expect(await outcomeOf(start, release(3), more)).toMatch(/other results/);
+  });
+
   it('a release that keeps the old behaviour for the old level starts, also after the level has risen', async () => {
     const start = await stoppedAt120(more);
     const release = () => ({ ...account(({ level }) => (level < 2 ? 2 : 3)), level: 2 });

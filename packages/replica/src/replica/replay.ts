@@ -17,6 +17,7 @@ import {
   systemClock,
   type Clock,
   type Entry,
+  type LogPosition,
   type RaftNode,
   type SnapshotBytes,
   type StateMachine,
@@ -26,16 +27,29 @@ import { messageOf, ReplicaError } from '../errors.ts';
 import { invalidMachine } from '../machine/check-machine.ts';
 import { isCommandEntry } from '../machine/entries.ts';
 import type { Outcome, ReplicatedMachine } from '../machine/replicated-machine.ts';
-import type { AppliedDigest } from '../membership/member-record.ts';
+import type { AppliedDigest, EndedChecksum } from '../membership/member-record.ts';
 import { pause } from '../util/pause.ts';
 
 const CHECK_MS = 5;
 /** If a clock has not run a deferred task after this much real time, it is assumed to be standing still. */
 const STANDSTILL_MS = 1_000;
 
-const REMEDIES =
-  "The data are intact. If apply() uses something that the program sets up, set it up before startReplica(). If you have changed apply(), keep the old behaviour for old commands: raise the machine's level, and check context.level. " +
-  'Alternatively, start the previous code, and call takeSnapshot() after the last command. If no code can reproduce the results, as with Date.now() in apply(), start this member with an empty directory. If no other member can run either, recoverReplica() accepts the new results';
+const REMEDIES = [
+  'The data are intact.',
+  'If apply() uses something that the program sets up, set it up before startReplica().',
+  'If snapshot() or restore() leaves out a part of the state, correct them, and make restore() rebuild that part where a snapshot lacks it.',
+  "If you have changed apply(), keep the old behaviour for old commands: raise the machine's level, and check context.level.",
+  'Alternatively, start the previous code, and call takeSnapshot() after the last command.',
+  'If no code can reproduce the results, as with Date.now() in apply(), correct apply() and keep a copy of this directory.',
+  'While another member runs, this one can then start with an empty directory.',
+  'Otherwise, recoverReplica() accepts the new results, and may lose what the old ones acknowledged',
+].join(' ');
+
+function otherResults(index: number): ReplicaError {
+  return invalidMachine(
+    `apply() gives other results for the commands up to index ${index} than it gave before this start, so this member stops. ${REMEDIES}`,
+  );
+}
 
 /** The state machine that a replica's node runs. It decides when the log is applied, and verifies the results. */
 export class Replay implements StateMachine<Outcome> {
@@ -45,6 +59,8 @@ export class Replay implements StateMachine<Outcome> {
   /** The stored checksum, until the replay has confirmed it or a snapshot has made it irrelevant. */
   #expected: AppliedDigest | undefined;
   #digest: AppliedDigest | undefined;
+  /** The checksums that have ended since the snapshot from which this member started. */
+  #ended: readonly EndedChecksum[] = [];
   /** Set while the node waits at a command. */
   #resume: (() => void) | null = null;
   #isApplying = false;
@@ -53,6 +69,7 @@ export class Replay implements StateMachine<Outcome> {
 
   constructor(machine: ReplicatedMachine) {
     this.#machine = machine;
+    machine.onResultsEnd = (position, value) => this.#onResultsEnd(position, value);
   }
 
   /** Whether all commands may be applied. */
@@ -114,9 +131,7 @@ export class Replay implements StateMachine<Outcome> {
     const isComparable = last?.index === expected.index && last.term === expected.term;
     // Older records have a second part after a space, which describes the state.
     if (isComparable && Number.parseInt(expected.value, 10) !== this.#machine.ownResults)
-      throw invalidMachine(
-        `apply() gives other results for the commands up to index ${expected.index} than it gave before this start, so this member stops. ${REMEDIES}`,
-      );
+      throw otherResults(expected.index);
     this.#expected = undefined;
     this.#settle();
     const rest = entries.slice(covered.length);
@@ -131,6 +146,7 @@ export class Replay implements StateMachine<Outcome> {
     await this.#machine.restore(chunks);
     // A snapshot from the leader brings its own checksum.
     this.#expected = undefined;
+    this.#ended = [];
     this.#settle();
   }
 
@@ -159,9 +175,16 @@ export class Replay implements StateMachine<Outcome> {
     // A higher level restarts the checksum. Until the next command, the earlier checksum is the one that covers results.
     if (this.#machine.hasResults) {
       const { term, index } = entries.at(-1) as Entry;
-      this.#digest = { term, index, value: String(this.#machine.ownResults) };
+      this.#digest = { term, index, value: String(this.#machine.ownResults), ended: this.#ended };
     }
     return outcomes;
+  }
+
+  /** Without this, a deployment could drop the behaviour of an earlier level while the log still has its commands. */
+  #onResultsEnd({ term, index }: LogPosition, value: number): void {
+    const stored = this.#expected?.ended?.find((each) => each.index === index && each.term === term);
+    if (stored !== undefined && stored.value !== value) throw otherResults(index);
+    this.#ended = [...this.#ended, { term, index, value }];
   }
 
   #applyNow(entries: readonly Entry[]): readonly Outcome[] {
