@@ -19,7 +19,7 @@ const HEAD = 4;
 export async function* decodeText(
   chunks: Chunks,
   label = 'utf-8',
-  remedy = 'name the encoding of the file with --encoding or the option "encoding", such as latin1 or utf-16le',
+  remedy = 'name the encoding of the file with --encoding or the option "encoding", such as latin1 or utf-16le. Unpack a compressed file first, unless it is gzip',
 ): AsyncGenerator<string, void> {
   const pieces = withHead(chunks);
   try {
@@ -54,7 +54,7 @@ export async function* decodeText(
         throw refuse(`the byte 0x${byte.toString(16).padStart(2, '0')}`, cause);
       }
       if (bytes === head && text.includes('\0'))
-        throw refuse('zero bytes, as in UTF-16 without a byte order mark');
+        throw refuse('zero bytes, as in UTF-32, or in UTF-16 without a byte order mark');
       yield text;
       if (bytes === undefined) return;
       follower.decode(bytes, { stream: true });

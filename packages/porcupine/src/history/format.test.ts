@@ -374,6 +374,12 @@ describe("Jepsen's text files", () => {
     expect(tell(parseHistory(log, register))).toEqual(tell(parseHistory(TXT, register)));
   });
 
+  it('may be the output of the console, which has no separator after the logger', () => {
+    const log = JEPSEN_LOG.replaceAll('jepsen.util:', 'jepsen.util');
+    expect(log).not.toBe(JEPSEN_LOG);
+    expect(tell(parseHistory(log, register))).toEqual(tell(parseHistory(TXT, register)));
+  });
+
   it('may have errors of several lines', () => {
     const text = TXT.replace('(n1)', '(n1)\n  Detail: 7 rows\n\n\tat Client.invoke(Client.java:3)\n40001');
     expect(tell(parseHistory(text, register))).toEqual(tell(parseHistory(TXT, register)));
@@ -383,6 +389,10 @@ describe("Jepsen's text files", () => {
     ['a line of text after an operation without an error', '0\t:invoke\t:read\tnil\nDetail'],
     ['a malformed operation after an error', `${TXT}3\t:invoke`],
     ['an operation of an unknown process after an error', `${TXT}:main\t:invoke\t:read\tnil`],
+    ['an operation without colons after an error', `${TXT}3\tinvoke\tread\tnil`],
+    ['an operation in EDN after an error', `${TXT}{:process 3, :type :invoke, :f :read}`],
+    ['an operation in JSON after an error', `${TXT}{"process":3,"type":"invoke","f":"read"}`],
+    ['a line of a log after an error', `${TXT}INFO jepsen.util: 3\t:invoke\t:read\tnil`],
   ])('are refused if they have %s', (_name, text) => {
     expect(() => parseHistory(text, register)).toThrow(expect.objectContaining({ code: 'INVALID_LOG_LINE' }));
   });

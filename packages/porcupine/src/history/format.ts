@@ -109,7 +109,7 @@ function guessFormat(head: string, isEnough: boolean): HistoryFormat | undefined
   if (/^(?:\{|"|$)/.test(start)) return 'jsonl';
   if (/^(?:[[(]\s*(?:[\])#;]|$)|#)/.test(start)) return 'edn';
   if (/^(?:\d+|:?nemesis)[ \t]+:(?:invoke|ok|fail|info)\b/.test(start)) return 'jepsen-txt';
-  if (/\bjepsen\.(?:util|print)(?::|\s+-)\s/.test(start) || LOG_HEAD.test(start)) return 'jepsen-log';
+  if (/\bjepsen\.(?:util|print):?\s/.test(start) || LOG_HEAD.test(start)) return 'jepsen-log';
   throw new HistoryTextError(
     'UNKNOWN_FORMAT',
     placeAfter({ line: 1, column: 1 }, text, at),

@@ -9,10 +9,18 @@ import type { TextParser } from './lines.ts';
 import { HistoryTextError } from './place.ts';
 
 /** The prefix of an operation in `jepsen.log`. The logger and the separator depend on the release of Jepsen. */
-const LOGGED = /\bjepsen\.(?:util|print)(?::|\s+-)\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
+const LOGGED = /\bjepsen\.(?:util|print)(?::|\s+-)?\s+(?=(?:\d+|:?nemesis)\s+:\w)/g;
 const OPERATION = /\s*(\d+|:?nemesis)\s+:([\w-]+)\s+:?([\w./*+!?<>=-]+)[ \t]*/y;
-/** A line that is meant as an operation, even if it is malformed. */
-const LIKE_OPERATION = /^\s*(?:\d+|:?nemesis)\s+:\w|^\S*\s*:(?:invoke|ok|fail|info)\s+:/;
+/**
+ * Lines that are meant as operations, even if they are malformed or in another format. Skipping one as a part of an error
+ * could change the verdict.
+ */
+const LIKE_OPERATION = [
+  /^\s*(?:\d+|:?nemesis)\s+:\w/,
+  /:(?:invoke|ok|fail|info)\s+:/,
+  /(?:^|[\s,])(?:\d+|:?nemesis)[\s,]+(?:invoke|ok|fail|info)[\s,]/,
+  /\btype["']?[\s:=]+["']?(?:invoke|ok|fail|info)\b/,
+];
 
 /**
  * Parses Jepsen's `history.txt`, whose lines look like `0 :invoke :write 1`. The fields are separated by tabs, and an
@@ -26,7 +34,8 @@ export function jepsenTextParser(
   const independent = new IndependentKeys({ expected: EXPECTED, isKeyless });
   let last = '';
   return new LineSplitter((text, line) => {
-    if (text.trim() === '' || (!LIKE_OPERATION.test(text) && hasError(last))) return;
+    if (text.trim() === '') return;
+    if (!LIKE_OPERATION.some((pattern) => pattern.test(text)) && hasError(last)) return;
     last = text;
     emit(readLine(text, line, 0, independent));
   }, limit);
