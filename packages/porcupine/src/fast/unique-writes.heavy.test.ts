@@ -66,6 +66,13 @@ describe('the fast path for unique writes', () => {
       'a refusal that tells nothing',
       [{ ...one, id: 1, input: { f: 'cas', key: null, expected: 1, value: 2 }, output: false }],
     ],
+    ['a number that is none', [write(1, NaN)]],
+  ])('falls back to the search: %s', (_name, operations) => {
+    expect(finish(uniqueWrites.decide(operations))).toBeUndefined();
+    expect(check(operations, register).partitions[0]?.method).toBe('search');
+  });
+
+  it.each<[string, Operation<CellInput, CellOutput>[]]>([
     [
       'a completed compare-and-set of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'cas', key: null, expected: 1, value: 2 }, output: undefined }],
@@ -74,10 +81,9 @@ describe('the fast path for unique writes', () => {
       'a completed read of which the answer is unknown',
       [{ ...one, id: 1, input: { f: 'read', key: null }, output: undefined }],
     ],
-    ['a number that is none', [write(1, NaN)]],
-  ])('falls back to the search: %s', (_name, operations) => {
+  ])('gives no verdict for %s', (_name, operations) => {
     expect(finish(uniqueWrites.decide(operations))).toBeUndefined();
-    expect(check(operations, register).partitions[0]?.method).toBe('search');
+    expect(() => check(operations, register)).toThrow('completed with the output undefined');
   });
 
   it('is reported as the method of each partition that it decides', () => {
