@@ -1,6 +1,6 @@
 import { conclude } from './conclusion.ts';
 import { explain } from './explain/explain.ts';
-import { expectResults, Guard } from './guard/guard.ts';
+import { Guard, withResults } from './guard/guard.ts';
 import type { History } from './history/history.ts';
 import { partitionBy } from './model.ts';
 import type { Model, Partition } from './model.ts';
@@ -71,8 +71,7 @@ function begin<S, I, O>(
 ): Generator<void, CheckResult<I, O>> {
   const settings = settle(options, operations.length);
   validateOperations(operations);
-  expectResults(model, operations);
-  return work(operations, model, settings);
+  return work(withResults(model, operations), model, settings);
 }
 
 function* work<S, I, O>(
@@ -83,9 +82,9 @@ function* work<S, I, O>(
   const start = settings.now();
   const partitions = partitionBy(model, operations);
   const guard = new Guard(model);
-  guard.admit(operations.length);
   const { outcomes, peakBytes } = yield* decideAll(guard.model, partitions, settings, start);
-  const results = yield* report(model, guard, partitions, outcomes, settings, start);
+  if (outcomes.every(({ verdict }) => verdict === 'valid')) guard.confirmValid();
+  const results = yield* report(model, partitions, outcomes, settings);
   const optional = sum(operations, (operation) => (isOptional(operation) ? 1 : 0));
   return {
     ...conclude(results, optional < operations.length),
@@ -103,25 +102,14 @@ function* work<S, I, O>(
 
 function* report<S, I, O>(
   model: Model<S, I, O>,
-  guard: Guard<S, I, O>,
   partitions: readonly Partition<I, O>[],
   outcomes: readonly Outcome<I, O>[],
   settings: Settings<I, O>,
-  start: number,
 ): Generator<void, PartitionResult<I, O>[]> {
-  for (const [i, { verdict, method, order }] of outcomes.entries())
-    if (verdict === 'valid' && method === 'search')
-      yield* guard.confirmValid(partitions[i]!.operations, order);
   const deadline = settings.now() + settings.explainTimeLimit;
-  // Most of the time is kept for the explanations themselves.
-  const afterTenth = Number.isFinite(deadline) ? deadline - 0.9 * settings.explainTimeLimit : deadline;
-  // If no explanation is wanted, the time limit must cover the whole call, including this step.
-  const watchDeadline = settings.explain ? afterTenth : Math.min(afterTenth, start + settings.timeLimit);
   const results: PartitionResult<I, O>[] = [];
   for (const [i, partition] of partitions.entries()) {
     const outcome = outcomes[i]!;
-    if (outcome.verdict === 'invalid' && outcome.method === 'search')
-      yield* guard.confirmInvalid(partition.operations, settings, watchDeadline);
     results.push(reportOne(model, partition, outcome, settings, deadline));
     if (outcome.verdict !== 'valid') yield;
   }

@@ -1,5 +1,6 @@
 import { Mistake } from './errors.ts';
-import { expectNoPromise, expectState } from './guard/step-result.ts';
+import { expectNoPair } from './guard/probe.ts';
+import { expectNoPromise, expectState, isPromise } from './guard/step-result.ts';
 import { ILLEGAL } from './model.ts';
 import { hashText } from './models/hash.ts';
 import type { Illegal, Model } from './model.ts';
@@ -57,7 +58,11 @@ export function defineNondeterministicModel<S, I, O>(
   definition: NondeterministicModel<S, I, O>,
 ): Model<PossibleStates<S>, I, O> {
   const { name } = definition;
-  const equalStates = definition.equal?.bind(definition) ?? Object.is;
+  const equalStates = (a: S, b: S): boolean => {
+    const areEqual = definition.equal === undefined ? Object.is(a, b) : definition.equal(a, b);
+    if (isPromise(areEqual)) throw new Mistake('called an async equal', 'Make equal synchronous');
+    return areEqual;
+  };
   const hashState =
     definition.hash?.bind(definition) ??
     (definition.equal === undefined ? (state: S) => hashText(String(state)) : () => 0);
@@ -69,17 +74,10 @@ export function defineNondeterministicModel<S, I, O>(
   };
   const stepOne = (state: S, input: I, output: O | undefined): readonly S[] => {
     const after = expectList(definition.step(state, input, output));
-    // A boolean beside the unchanged state of another type is no second state.
-    if (
-      after.length === 2 &&
-      typeof after[0] === 'boolean' &&
-      after[1] === state &&
-      typeof state !== 'boolean'
-    )
-      throw new Mistake('returned [ok, state]', LIST_RULE);
+    expectNoPair(after, state, (other) => definition.step(state, input, other as O));
     for (const next of after) {
       if (next === ILLEGAL) throw new Mistake('returned ILLEGAL as a state', LIST_RULE);
-      expectState(next, state, input, definition.equal !== undefined);
+      expectState(next);
     }
     return after;
   };

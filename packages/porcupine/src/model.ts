@@ -151,8 +151,6 @@ export interface Reason {
 
 /** A user's model whose steps are tested for mistakes. See guard/guard.ts. */
 export interface GuardedModel<S, I, O> extends Model<S, I, O> {
-  /** The model as the user wrote it. The online checker derives models that start in other states. */
-  readonly origin?: Model<S, I, O>;
   guardedStep?(state: S, operation: Operation<I, O>): S | Illegal;
 }
 

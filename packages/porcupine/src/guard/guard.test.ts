@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import { moduleOf } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 import { check, checkAsync } from '../check.ts';
@@ -95,6 +96,19 @@ function sequence<I>(...steps: readonly (readonly [input: I, output: unknown])[]
   }));
 }
 
+function checkOnline<S, I>(history: readonly Operation<I, unknown>[], model: Model<S, I, unknown>): string {
+  const checker = createChecker({
+    ...model,
+    readInput: ({ fields }) => fields['value'] as I,
+    readOutput: (_, { fields }) => fields['value'],
+  });
+  for (const { input, output } of history) {
+    checker.add({ process: 0, type: 'invoke', f: 'f', value: input });
+    checker.add({ process: 0, type: 'ok', f: 'f', value: output });
+  }
+  return checker.finish().verdict;
+}
+
 interface State {
   readonly on: boolean;
 }
@@ -160,57 +174,42 @@ describe('a step that mutates its state', () => {
     expect(() => check(CORRECT.slice(0, 1), SHAPES['a Set']!(fresh), { explain: false })).toThrow(MUTATION);
   });
 
-  describe('in a state that is too large to watch at every step', () => {
-    interface Large {
-      readonly ballast: readonly number[];
-      count: number;
-    }
-    /** `take` is impossible, but has counted by the time that it says so. `bump` counts in place. */
-    const large = (): Model<Large, string, unknown> => ({
+  it('is detected late in a long history of large states, even if the next step undoes it', () => {
+    const large = (): Model<number[], string, unknown> => ({
       name: 'large',
-      init: () => ({ ballast: Array.from({ length: 150_000 }, () => 0), count: 0 }),
+      init: () => Array.from({ length: 20_000 }, () => 0),
       step(state, input, output) {
-        if (input === 'get') return output === state.count ? state : ILLEGAL;
-        if (input === 'add') return { ...state, count: state.count + 1 };
-        if (input === 'take' && state.count > 5) return state;
-        state.count++;
-        return input === 'bump' ? state : ILLEGAL;
+        if (input === 'get') return output === state[0] ? state : ILLEGAL;
+        state[0]! += input === 'up' ? 1 : -1;
+        return state;
       },
-      equal: (a, b) => a.count === b.count,
     });
-    const adds = sequence(...Array.from({ length: 5 }, () => ['add', null] as const));
-    const later = (id: number, input: string, output: unknown, call: number, end: number) =>
-      ({ id, process: id, input, output, call, return: end }) satisfies Operation<string, unknown>;
+    const reads = Array.from({ length: 50 }, () => ['get', 0] as const);
+    const history = sequence<string>(...reads, ['up', null], ['down', null], ['get', 0]);
+    expect(() => check(history, large())).toThrow(MUTATION);
+    expect(() => checkOnline(history, large())).toThrow(MUTATION);
+  });
 
-    it('never makes a broken history valid', () => {
-      const history = [
-        ...adds,
-        later(5, 'take', null, 20, 23),
-        later(6, 'add', null, 21, 22),
-        later(7, 'get', 7, 30, 31),
-      ];
-      expect(() => check(history, large())).toThrow('gave another answer when it was repeated');
-    });
+  it('is detected below a frozen object', () => {
+    // prettier-ignore
+    expectRefusal(mutating(() => Object.freeze({ a: Object.freeze([new Set()]) }), (s) => s.a[0]!.has(1), (s) => s.a[0]!.add(1)));
+  });
 
-    it('never makes a correct history invalid', () => {
-      const history = [...adds, later(5, 'bump', null, 20, 23), later(6, 'get', 5, 21, 22)];
-      expect(() => check(history, large(), { now: () => 0 })).toThrow(MUTATION);
-    });
+  it('is detected in a Map that equal cannot see into', () => {
+    expectRefusal({ ...SHAPES['a Map']!(fresh), equal: (a, b) => JSON.stringify(a) === JSON.stringify(b) });
+  });
 
-    it('is searched for only until the time limit if explanations are turned off', () => {
-      let time = 0;
-      const model = large();
-      const timed: typeof model = { ...model, step: (...step) => (time++, model.step(...step)) };
-      const history = sequence(...Array.from({ length: 100 }, () => ['add', null] as const), ['get', 0]);
-      const result = check<Large, string, unknown>(history, timed, {
-        explain: false,
-        timeLimit: 120,
-        now: () => time,
-      });
-      expect(result.verdict).toBe('invalid');
-      // After the time limit, building the report replays each step of the longest order once more.
-      expect(result.stats.elapsed).toBeLessThan(140 + history.length);
-    });
+  it('cannot go unnoticed in a state that is all private fields and has no equal', () => {
+    class Hidden {
+      #isSet = false;
+      access(isSet = this.#isSet): boolean {
+        return (this.#isSet = isSet);
+      }
+    }
+    // prettier-ignore
+    const model = mutating(() => new Hidden(), (s) => s.access(), (s) => s.access(true));
+    expect(() => check(CORRECT, withoutEqual(model))).toThrow('Add an equal');
+    expectRefusal(model);
   });
 
   it.each(['1', '2'])('is reported by the command with --workers %s', async (workers) => {
@@ -248,6 +247,8 @@ describe('a correct model', () => {
     (on) => ({ on, looks: 0, cache: new Map() }),
     (state) => state.cache.set('looks', ++state.looks),
   );
+  const table = new Map<boolean, State & { table: object }>();
+  const intern = (on: boolean): State => table.get(on) ?? table.set(on, { on, table }).get(on)!;
   const revoked = Proxy.revocable({}, {});
   revoked.revoke();
   const models = {
@@ -261,6 +262,7 @@ describe('a correct model', () => {
       equal: (a: State & { owner: object }, b: State & { owner: object }) =>
         a.on === b.on && a.owner === b.owner,
     },
+    'interned states that refer to their table': { ...pure(intern), equal: Object.is },
     'frozen states': pure((on) => Object.freeze({ on, list: Object.freeze([1]) })),
     'functions and weak maps': pure((on) => ({ on, get: () => on, weak: new WeakMap() })),
     'states that cannot be copied': pure((on) => ({ on, deep: [revoked.proxy] })),
@@ -296,10 +298,56 @@ describe('a correct model', () => {
     ['a list of booleans', holding([], (list: boolean[], flag) => [...list, flag]), [true, false], [true, false]],
     ['a value that was written', holding(0, (_, { value }) => value), [{ value: [false, 0] }, { value: false }], false],
     ['an object with ok and state', holding({ ok: true, state: 0 }, (_, state) => ({ ok: false, state })), [1], { ok: false, state: 1 }],
+    ['a pair that begins without a value', holding([false, undefined], (_, value) => [true, value]), [[1]], [true, [1]]],
+    ['a list of a boolean and a list', holding([], (list: unknown[], value) => [...list, value]), [true, [1]], [true, [1]]],
+    ['a linked list of booleans', holding(null, (rest, flag) => [flag, rest]), [true, false], [false, [true, null]]],
+    ['a word and then false', holding('unset', () => false), ['off'], false],
+    ['a copy of a document', holding(null, (_, value: object) => ({ ...value })), [{ ok: true, state: 1 }], { ok: true, state: 1 }],
   ])('may have as its state %s', (_name, model, inputs, last) => {
     const writes = inputs.map((input) => [input, null] as const);
     expect(check(sequence(...writes, ['get', last]), model).verdict).toBe('valid');
     expect(check(sequence(...writes, ['get', 'never']), model).verdict).toBe('invalid');
+    expect(check(sequence(...writes), model).verdict).toBe('valid');
+  });
+
+  it.each([null, undefined])('may learn false from a read in the state %s', (initial) => {
+    const model: Any = {
+      name: 'learner',
+      init: () => initial,
+      step(state, input, output) {
+        if (input === 'size') return output === (state === initial ? 0 : 1) ? state : ILLEGAL;
+        return state === initial || state === output ? output : ILLEGAL;
+      },
+    };
+    expect(check(sequence(['get', false]), model).verdict).toBe('valid');
+    expect(check(sequence<string>(['size', 0], ['get', false], ['get', true]), model).verdict).toBe(
+      'invalid',
+    );
+  });
+
+  it('may be nondeterministic and write a boolean that may get lost', () => {
+    const model = defineNondeterministicModel<unknown, unknown, unknown>({
+      name: 'lossy',
+      init: () => [null],
+      step: (state, input, output) => (input !== 'get' ? [input, state] : output === state ? [state] : []),
+    });
+    expect(check(sequence<unknown>([true, null], ['get', true]), model).verdict).toBe('valid');
+    expect(check(sequence<unknown>([false, null], ['get', true]), model).verdict).toBe('invalid');
+  });
+
+  it.each([0, null])('that accepts every output from %s gets through by following the advice', (initial) => {
+    const model: Any = {
+      name: 'last',
+      init: () => initial,
+      step: (state, _, output) => (output === undefined ? state : output === 'on'),
+    };
+    const history = sequence(['look', 'off']);
+    expect(() => check(history, model)).toThrow(
+      'also return ILLEGAL for outputs that the operation can never have',
+    );
+    const step: Any['step'] = (state, input, output) =>
+      typeof output === 'object' ? ILLEGAL : model.step(state, input, output);
+    expect(check(history, { ...model, step }).verdict).toBe('valid');
   });
 });
 
@@ -321,12 +369,12 @@ describe('a step that returns no state', () => {
     ['returned a promise', (...step) => Promise.resolve(orElse(ILLEGAL)(...step))],
     ['returned a promise', () => Promise.reject(new Error('late'))],
     ['returned nothing', orElse(undefined)],
-    ['returned false', orElse(false)],
     ['returned Symbol(illegal)', orElse(Symbol('illegal'))],
-    ['returned [ok, state]', pair],
     [
-      'returned { ok, state }',
-      (state, input, output) => ({ ok: input !== 'get' || output === state, state }),
+      'returned a generator',
+      function* (state) {
+        yield state;
+      },
     ],
   ])('is refused: it %s', async (deed, step) => {
     const message = `the step function of model mine ${deed}`;
@@ -347,11 +395,47 @@ describe('a step that returns no state', () => {
     expect(() => checker.finish()).toThrow(message);
   });
 
+  // prettier-ignore
+  it.each<[string, Step]>([
+    ...[null, false, -1, 'ILLEGAL', new Error('illegal'), { ok: false }, [false]].map((illegal): [string, Step] => [inspect(illegal).split('\n')[0]!, orElse(illegal)]),
+    ['[ok, state]', pair],
+    ['[ok, state] and finds every output wrong', (state, input, output) => [input !== 'get' || output === `is ${typeof state}`, state]],
+    ['null, and compares a part of the state', (state, input, output) => (input !== 'get' ? { input } : output === (state as { input: number } | null)?.input ? state : null)],
+    ['[state, ok]', (state, input, output) => (input === 'get' ? [state, output === state] : [input, true])],
+    ['{ valid, next }', (state, input, output) => ({ valid: input !== 'get' || output === state, next: state })],
+  ])('gives no verdict if it refuses with %s', (_name, step) => {
+    const correct = sequence<number | 'get'>([1, null], ['get', 1]);
+    for (const operations of [history, correct]) {
+      expect(() => check(operations, register(step))).toThrow(/step function of model mine .*ILLEGAL/);
+      expect(() => checkOnline(operations, register(step))).toThrow(ModelError);
+    }
+  });
+
+  it.each([null, false])(
+    'is refused for returning %s, even if another operation returns ILLEGAL',
+    (illegal) => {
+      const step: Step = (state, input, output) =>
+        input !== 'get' && output !== null ? ILLEGAL : orElse(illegal)(state, input, output);
+      expect(() => check(history, register(step))).toThrow(`returned ${illegal} instead of ILLEGAL`);
+    },
+  );
+
+  it('is not the only function that must be synchronous', () => {
+    const model = register(orElse(ILLEGAL));
+    const equal = (() => Promise.resolve(false)) as unknown as () => boolean;
+    expect(() => check(history, { ...model, equal })).toThrow(
+      'equal function of model mine returned a promise',
+    );
+    expect(() => check(sequence<'get'>(['get', Promise.resolve(null)]), model)).toThrow('is a promise');
+  });
+
   it.each([[[]], [[0, 0]], [[false, 0]], [new Map()], [0]])(
     'is refused as [ok, state] if the state is %j',
     (initial) => {
-      const step: Step = (state) => [true, structuredClone(state)];
-      const wrapping: Step = (state, input) => (input === 'get' ? [false, state] : step(state, input, null));
+      const wrapping: Step = (state, input, output) => [
+        input !== 'get' || output === state,
+        structuredClone(state),
+      ];
       const model = { ...register(wrapping), init: () => initial, equal: Object.is };
       expect(() => check(history, model)).toThrow('returned [ok, state]');
     },
@@ -364,7 +448,8 @@ describe('a step that returns no state', () => {
     ['returned no array', () => ILLEGAL],
     ['returned ILLEGAL', () => [ILLEGAL]],
     ['returned [ok, state]', pair],
-    ['returned [ok, state]', (...step) => [pair(...step)]],
+    ['never returned ILLEGAL', (...step) => [pair(...step)]],
+    ['never returned ILLEGAL', (...step) => [orElse(null)(...step)]],
   ])('is refused in a nondeterministic model: it %s', (deed, step) => {
     const model = defineNondeterministicModel({
       name: 'mine',
@@ -383,7 +468,6 @@ describe('a completed operation whose output is undefined', () => {
     ['set', 'contains'],
     ['queue', 'dequeue'],
     ['stack', 'pop'],
-    ['mutex', 'acquire'],
     ['list-append', 'read'],
   ])('is refused by the model %s if it is a %s', async (name, f) => {
     const history = sequence([{ f, key: 'k', value: 1 }, undefined]);
@@ -391,6 +475,32 @@ describe('a completed operation whose output is undefined', () => {
     await expect(checkParallel(history, name)).rejects.toThrow(
       `operation 0 (${f}) completed with the output undefined`,
     );
+  });
+
+  it.each([
+    ['kv', 'read', 'null for a missing key', null],
+    ['register', 'cas', 'true or false', false],
+    ['counter', 'read', '0 for a missing key', 0],
+    ['set', 'contains', 'true or false', false],
+    ['set', 'read', 'the array of values', []],
+    ['queue', 'dequeue', 'null if there was none', null],
+    ['list-append', 'read', 'the array of values', []],
+  ])('gets advice from the model %s that is right for a %s', (name, f, advice, output) => {
+    const checkWith = (result: unknown) =>
+      check(sequence([{ f, key: 'k', value: 1, expected: 2 }, result]), builtInModels.get(name)!);
+    expect(() => checkWith(undefined)).toThrow(advice);
+    expect(checkWith(output).verdict).toBe('valid');
+  });
+
+  it.each([
+    ['release', 'valid'],
+    ['acquire', 'invalid'],
+  ])('has succeeded if it is an acquire, followed by a %s', async (second, verdict) => {
+    const history = sequence(
+      ...['acquire', second].map((f) => [{ f, key: null, owner: 1 }, undefined] as const),
+    );
+    expect(check(history, builtInModels.get('mutex')!).verdict).toBe(verdict);
+    expect((await checkParallel(history, 'mutex')).verdict).toBe(verdict);
   });
 
   it('is accepted if it is a write', () => {

@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { conclude } from '../conclusion.ts';
 import { ArgumentError } from '../errors.ts';
-import { expectResults } from '../guard/guard.ts';
+import { withResults } from '../guard/guard.ts';
 import { partitionBy } from '../model.ts';
 import type { Model, Partition } from '../model.ts';
 import { isOptional } from '../operation.ts';
@@ -44,8 +44,7 @@ export async function checkParallel<I, O>(
   settle(options, operations.length);
   validateOperations(operations);
   const model = (await importModel(reference)) as Model<unknown, I, O>;
-  expectResults(model, operations);
-  return await new ParallelCheck(operations, model, reference, options).run(workers);
+  return await new ParallelCheck(withResults(model, operations), model, reference, options).run(workers);
 }
 
 class ParallelCheck<I, O> {

@@ -105,7 +105,7 @@ export class Transitions<S, I, O> {
     try {
       return this.#states.intern(collapse === undefined ? state : collapse(state), before);
     } catch (error) {
-      if (error instanceof MemoryExhausted) throw error;
+      if (error instanceof MemoryExhausted || error instanceof ModelError) throw error;
       throw new ModelError(this.#problem.model.name, 'equal or hash', error);
     }
   }

@@ -1,6 +1,6 @@
 import { conclude } from '../conclusion.ts';
 import { ArgumentError, HistoryError, ModelError } from '../errors.ts';
-import { expectResults, Guard } from '../guard/guard.ts';
+import { Guard, withResults } from '../guard/guard.ts';
 import { HeapWatch } from '../heap-watch.ts';
 import type { HistoryCodec } from '../history/history.ts';
 import { Pairing } from '../history/pairing.ts';
@@ -177,9 +177,8 @@ class Checker<S, I, O> implements StreamChecker {
     const recorded = this.#pairing.add({ line: ++this.#line, value: event });
     if (recorded.type === 'nemesis') return;
     const { type, operation } = recorded;
-    if (type === 'ok') expectResults(this.#model, [operation]);
+    if (type === 'ok') operation.output = withResults(this.#model, [operation])[0]!.output;
     this.#hasSuccess ||= type === 'ok';
-    this.#guard.admit(1);
     const checker = this.#checkerOf(operation);
     const heldBefore = checker.held;
     const known = checker.finding;
@@ -224,6 +223,7 @@ class Checker<S, I, O> implements StreamChecker {
       if (known === undefined) this.#tell(found);
       return found;
     });
+    if (partitions.every(({ verdict }) => verdict === 'valid')) this.#guard.confirmValid();
     return { ...conclude(partitions, this.#hasSuccess), partitions, operations: this.#operations };
   }
 

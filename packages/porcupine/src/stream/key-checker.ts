@@ -210,7 +210,7 @@ export class KeyChecker<S, I, O> {
     const { memoryLimit } = this.#settings;
     const found = recheck(this.#model, this.key, anchor, this.#since, { memoryLimit });
     const { explanation } = found;
-    // The two checks can disagree only if the model has changed a state in a step that went unwatched.
+    // The two checks can disagree only if the model has changed something that its guard cannot see.
     if (found.verdict === 'valid') throw unrepeatable(this.#model);
     this.#conclude({
       key: this.key,
