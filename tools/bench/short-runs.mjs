@@ -6,6 +6,7 @@ export const SHORT_RUNS = {
   cluster: '--short',
   core: '',
   'etcd-api': '--short --only transactions',
+  http2: '--short',
   profile: '--seconds 0.5',
   results: '--keys 2000 --rounds 1',
   run: '--nodes 3 --time-limit 12s --nemesis kill',

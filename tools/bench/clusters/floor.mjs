@@ -7,6 +7,7 @@ import { forkProgram, stop } from '@seaworthy/test-support/servers';
 const FOLLOWER = fileURLToPath(new URL('../floor/follower.mjs', import.meta.url));
 const LEADER = fileURLToPath(new URL('../floor/leader.mjs', import.meta.url));
 const GRPC_SERVER = fileURLToPath(new URL('../floor/grpc-server.mjs', import.meta.url));
+const NODE_HTTP2_SERVER = fileURLToPath(new URL('../floor/node-http2-server.mjs', import.meta.url));
 
 /**
  * Starts the floor, a baseline that has the same bytes, syncs and WebSocket hops as a cluster, but no Raft, no store
@@ -28,10 +29,19 @@ export async function startFloor(directory, { nodes = 3, nodeFlags = [] } = {}) 
 }
 
 /** One process with the server's gRPC layer, which answers puts, gets and transactions with constants. */
-export async function startGrpcFloor() {
-  const { child, said } = await forkProgram(GRPC_SERVER);
+export function startGrpcFloor() {
+  return startGrpcServer('floor', GRPC_SERVER);
+}
+
+/** One process that answers puts with a constant through `node:http2`. */
+export function startNodeHttp2() {
+  return startGrpcServer('node:http2', NODE_HTTP2_SERVER);
+}
+
+async function startGrpcServer(name, program) {
+  const { child, said } = await forkProgram(program);
   return {
-    name: 'floor',
+    name,
     processes: [child],
     target: { system: 'etcd', host: '127.0.0.1', port: said.port },
     stop: (signal) => stop([child], signal),

@@ -51,10 +51,7 @@ export class PauseAnnouncer {
     this.#cancelRenewal();
   }
 
-  /**
-   * Announces a pause, and runs `work` once the request to each connected member has succeeded or failed. A member of
-   * an earlier release refuses the request.
-   */
+  /** Announces a pause, and runs `work` once the request to each connected member has succeeded or failed. */
   async during(work: () => Promise<void>): Promise<void> {
     if (this.#works++ === 0 && this.#member !== null)
       this.#cancelRenewal = every(this.#clock, RENEW_MS, () => this.#renew());

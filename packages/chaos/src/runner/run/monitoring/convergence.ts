@@ -26,7 +26,7 @@ export async function awaitConvergence(
     ending = await withDeadline(RESPONSE_TIMEOUT_MS, signal, (late) =>
       readFinalState(environment, members, late),
     ).catch((error: unknown): FinalState | undefined =>
-      // An older release without this API is not at fault.
+      // A system without this API is not at fault.
       isUnsupported(error) ? undefined : { states: [], missing: [messageOf(error)] },
     );
     return ending === undefined || ending.missing.length === 0;
