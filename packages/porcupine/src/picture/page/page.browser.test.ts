@@ -372,7 +372,7 @@ describe.skipIf(!found)(
 
     it('shows a history in which nothing happened', async () => {
       await open(renderPicture([], check([], kv), { model: kv }));
-      expect(await page.locator('.badge').textContent()).toBe('Valid');
+      expect(await page.locator('.badge').textContent()).toBe('Unknown');
       expect(await foundText()).toBe('0 operations');
       await page.locator('.timeline-picture').focus();
       for (const key of ['n', 'p', ']', 'ArrowUp', 'v', '+', '-', 'Home']) await page.keyboard.press(key);
