@@ -8,7 +8,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { httpStatus, runExperiment } from '@seaworthy/chaos';
+import { runExperiment } from '@seaworthy/chaos';
 import type {
   Capability,
   ClientContext,
@@ -17,6 +17,7 @@ import type {
   FaultClass,
   FaultRecord,
   Nemesis,
+  NodeStatus,
   StoreCompletion,
   StoreOperation,
   SystemUnderTest,
@@ -35,7 +36,7 @@ const system: SystemUnderTest = {
   electionTimeoutMs: 500,
   runtime: 'native',
   command: () => ({ argv: [process.execPath, ...args] }),
-  status: httpStatus,
+  status: async (clientUrl, signal) => (await (await fetch(clientUrl, { signal })).json()) as NodeStatus,
 };
 
 class OneProcess implements Environment {
