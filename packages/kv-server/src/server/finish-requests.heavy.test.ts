@@ -61,7 +61,9 @@ describe('a stopping server', () => {
       const now = realTime.monotonicNow();
       return now < slowedAt ? now : slowedAt + (now - slowedAt) / 20;
     };
-    const server = await startAlone({ clock: { ...realTime, monotonicNow } });
+    // These tests hold the work back for the whole grace period, which is as long as the default limit for stalled work.
+    // A longer election timeout raises that limit.
+    const server = await startAlone({ clock: { ...realTime, monotonicNow }, electionTimeoutMs: 4_000 });
     const session = connect(server.clientUrl).on('error', () => undefined);
     onTestFinished(async () => {
       vi.restoreAllMocks();
