@@ -59,36 +59,40 @@ it('a script that listens for a signal stays alive, and says so once', async () 
 });
 
 it('a script ends even if one node keeps connecting to a paused node', async () => {
-  // n1 dials n2 again and again, and sends the number of each connection. The queue of n2 holds two connections.
+  // n1 dials n2 as often as a file says, and sends the number of each connection. The queue of n2 holds 17 connections,
+  // so 11 of 28 must wait. If more than 16 waited, Linux could answer them with SYN cookies, and reset some of them.
   const node = `
     const net = require('node:net');
-    const [host, port, peer] = process.argv.slice(1);
+    const [host, port, file, peer] = process.argv.slice(1);
     const print = (socket) => socket.on('error', () => {}).on('data', (data) => console.log('got ' + data + '.'));
-    net.createServer(print).listen({ host, port: +port, backlog: 1 });
+    net.createServer(print).listen({ host, port: +port, backlog: 16 });
     let count = 0;
-    const dial = () => net.connect(+peer, host, function () {
-      this.end(String(++count));
+    const dial = (number) => net.connect(+peer, host, function () {
+      this.end(String(number));
       console.log('sent');
     }).on('error', () => {});
-    if (peer) setInterval(dial, 50);`;
+    if (peer) setInterval(() => count < Number(fs.readFileSync(file, 'utf8')) && dial(++count), 50);`;
   const { closed, output } = await start(`
+    import { writeFileSync } from 'node:fs';
     import { setTimeout } from 'node:timers/promises';
     process.removeAllListeners('SIGTERM');
+    const file = process.argv[1] + '.count';
+    writeFileSync(file, '0');
     const command = ({ id, host, ports, nodes }) =>
-      [process.execPath, '-e', ${JSON.stringify(node)}, host, ports.tcp, ...(id === 'n1' ? [nodes[1].ports.tcp] : [])];
+      [process.execPath, '-e', ${JSON.stringify(node)}, host, ports.tcp, file, ...(id === 'n1' ? [nodes[1].ports.tcp] : [])];
     const system = await startSystem({ system: { name: 'a', ports: { tcp: 8080 }, command }, env: 'proxies', nodes: 2 });
-    const until = async (isTrue) => { while (!(await isTrue())) await setTimeout(20); };
-    const countSent = async () => (await system.logs('n1')).split('sent').length - 1;
-    const pause = async () => {
-      await system.inject('pause', 'n2');
-      const before = await countSent();
-      await until(async () => (await countSent()) >= before + 12);
-      return Array.from({ length: 10 }, (_, at) => 'got ' + (before + 2 + at) + '.');
+    const untilLogged = async (id, word, count) => {
+      while ((await system.logs(id)).split(word).length <= count) await setTimeout(20);
+      console.log(id, word, count);
     };
-    const sentInPause = await pause();
+    await system.inject('pause', 'n2');
+    writeFileSync(file, '28');
+    await untilLogged('n1', 'sent', 28);
     await system.heal();
-    await until(() => system.logs('n2').then((log) => sentInPause.every((line) => log.includes(line))));
-    await pause();
+    await untilLogged('n2', 'got', 28);
+    await system.inject('pause', 'n2');
+    writeFileSync(file, 'Infinity');
+    await untilLogged('n1', 'sent', 56);
     console.log('finished');`);
   expect(await withDeadline('the script to end', closed, { details: output }), output()).toBe(0);
   expect(output()).toContain('finished');
