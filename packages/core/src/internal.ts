@@ -15,4 +15,5 @@ export { stillLost } from './raft/lost-entries.ts';
 export { TermRuns } from './raft/term-runs.ts';
 export { isNodeId, isSnapshotId } from './raft/types.ts';
 export { SeededRandom } from './system/seeded-random.ts';
+export { type OptionNames, whyUnknownOption } from './system/unknown-options.ts';
 export { warningListener } from './system/warnings.ts';

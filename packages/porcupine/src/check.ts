@@ -6,13 +6,14 @@ import { partitionBy } from './model.ts';
 import type { Model, Partition } from './model.ts';
 import { isOptional } from './operation.ts';
 import type { Operation } from './operation.ts';
-import { settle, validateOperations } from './options.ts';
+import { settle, validateOperations, CHECK_OPTIONS } from './options.ts';
 import type { CheckOptions, Settings } from './options.ts';
 import type { CheckResult, PartitionResult } from './result.ts';
 import { decideAll } from './search/scheduler.ts';
 import type { Outcome } from './search/scheduler.ts';
 import { describePartial } from './search/partial.ts';
 import { finish } from './work.ts';
+import { refuseUnknownOptions } from './unknown-options.ts';
 
 /** How many milliseconds {@link checkAsync} works before it yields to the event loop. */
 const SLICE = 15;
@@ -33,6 +34,7 @@ export function check<S, I, O>(
   model: Model<S, I, O>,
   options: CheckOptions<I, O> = {},
 ): CheckResult<I, O> {
+  refuseUnknownOptions('check', options, CHECK_OPTIONS);
   return finish(begin(operations, model, options));
 }
 
@@ -45,6 +47,7 @@ export async function checkAsync<S, I, O>(
   model: Model<S, I, O>,
   options: CheckOptions<I, O> = {},
 ): Promise<CheckResult<I, O>> {
+  refuseUnknownOptions('checkAsync', options, CHECK_OPTIONS);
   const work = begin(operations, model, options);
   for (let slice = performance.now(); ;) {
     const { done, value } = work.next();
@@ -61,6 +64,7 @@ export function checkHistory<S, I, O>(
   model: Model<S, I, O>,
   options: Omit<CheckOptions<I, O>, 'failed'> = {},
 ): CheckResult<I, O> {
+  refuseUnknownOptions('checkHistory', options, CHECK_OPTIONS);
   return check(history.operations, model, { ...options, failed: history.failed });
 }
 

@@ -1,6 +1,7 @@
 import { ArgumentError } from './errors.ts';
 import type { Operation } from './operation.ts';
 import type { Progress } from './result.ts';
+import { type OptionNames } from './unknown-options.ts';
 
 export interface CheckOptions<I = unknown, O = unknown> {
   /** The time limit in milliseconds. Partitions that have no verdict by then are `unknown`. Default: no limit. */
@@ -30,6 +31,19 @@ export interface CheckOptions<I = unknown, O = unknown> {
   /** Returns the time in milliseconds, from any starting point. Default: `performance.now`. */
   readonly now?: () => number;
 }
+
+export const CHECK_OPTIONS: OptionNames<CheckOptions> = {
+  timeLimit: true,
+  memoryLimit: true,
+  signal: true,
+  onProgress: true,
+  stopOnInvalid: true,
+  fastPaths: true,
+  explain: true,
+  explainTimeLimit: true,
+  failed: true,
+  now: true,
+};
 
 export type Settings<I, O> = Required<Omit<CheckOptions<I, O>, 'signal' | 'onProgress'>> &
   Pick<CheckOptions<I, O>, 'signal' | 'onProgress'>;

@@ -186,4 +186,10 @@ describe('openStorage', () => {
     expect(failure.message).toContain(`expected ${expected}`);
     expect(fileSystem.calls).toBe(0);
   });
+
+  it('refuses an unknown option', async () => {
+    const failure = await failureOf(openOn(new SimulatedFileSystem(), { fsync: true } as object));
+    expect(failure.code).toBe('invalid_argument');
+    expect(failure.message).toContain('openStorage has no option "fsync"');
+  });
 });

@@ -8,7 +8,7 @@ import {
   type Random,
   type SnapshotStore,
 } from '@seaworthy/core';
-import { isNodeId, warningListener } from '@seaworthy/core/internal';
+import { isNodeId, warningListener, type OptionNames, whyUnknownOption } from '@seaworthy/core/internal';
 
 import { DataDirectory } from './data-directory.ts';
 import { StorageError } from './errors.ts';
@@ -227,6 +227,22 @@ function storageOf(
   };
 }
 
+const OPTION_NAMES: OptionNames<StorageOptions> = {
+  directory: true,
+  clusterId: true,
+  nodeId: true,
+  fileSystem: true,
+  random: true,
+  segmentBytes: true,
+  preallocateBytes: true,
+  clock: true,
+  delaysCommits: true,
+  sync: true,
+  repair: true,
+  onWarning: true,
+  onSync: true,
+};
+
 function checkOptions(options: StorageOptions): void {
   const given: unknown = options;
   if (typeof given !== 'object' || given === null)
@@ -235,6 +251,8 @@ function checkOptions(options: StorageOptions): void {
     });
   const { directory, clusterId, nodeId, segmentBytes = DEFAULT_SEGMENT_BYTES, sync = 'group' } = options;
   const { preallocateBytes = segmentBytes } = options;
+  const unknown = whyUnknownOption('openStorage', options, OPTION_NAMES);
+  if (unknown !== null) throw new StorageError('invalid_argument', unknown, { path: String(directory) });
   const refuse = (expected: string): never => {
     throw new StorageError('invalid_argument', `expected ${expected}`, { path: String(directory) });
   };

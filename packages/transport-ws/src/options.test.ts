@@ -26,6 +26,8 @@ it.each([
   [{ secret: 7 }, /as the secret/],
   [{ secret: 'half \ud83d' }, /lone surrogates/],
   [{ tls: { cert: '', key: '' } }, /server, client/],
+  [{ secretFile: 'a' }, /has no option "secretFile"/],
+  [{ tls: { server: {}, client: {}, optional: true } }, /tls has no option "optional"/],
   [{ judge: true }, /judge/],
 ])('the transport refuses the option %o', (options, message) => {
   expect(() => create(options)).toThrow(message);

@@ -1,5 +1,5 @@
 import type { Clock, NodeId, PeerFacts, Random } from '@seaworthy/core';
-import { isNodeId } from '@seaworthy/core/internal';
+import { isNodeId, type OptionNames, whyUnknownOption } from '@seaworthy/core/internal';
 
 import { parseAddress, type HostAndPort } from './address.ts';
 import type { Identity } from './connection/handshake.ts';
@@ -47,6 +47,30 @@ export interface ResolvedOptions {
   readonly tls: TransportTls | null;
 }
 
+const OPTION_NAMES: OptionNames<WebSocketTransportOptions> = {
+  id: true,
+  clusterId: true,
+  listen: true,
+  peers: true,
+  secret: true,
+  facts: true,
+  clock: true,
+  random: true,
+  limits: true,
+  tls: true,
+  onWarning: true,
+  judge: true,
+  onObjection: true,
+  answer: true,
+};
+const TLS_NAMES: OptionNames<TransportTls> = {
+  server: true,
+  client: true,
+  isOptional: true,
+  admits: true,
+  keeps: true,
+};
+
 const CLUSTER_ID = /^[\x21-\x7e]{1,128}$/;
 /** A generous bound on the size of a greeting without its facts. */
 const GREETING_BYTES = 1_024;
@@ -54,6 +78,11 @@ const GREETING_BYTES = 1_024;
 /** @internal Validates the options and fills in the defaults. Fails with `invalid_argument`. */
 export function resolveOptions(options: WebSocketTransportOptions): ResolvedOptions {
   checkKinds(options);
+  const unknown =
+    whyUnknownOption('createWebSocketTransport', options, OPTION_NAMES) ??
+    whyUnknownOption('listen', options.listen, { host: true, port: true }) ??
+    whyUnknownOption('tls', options.tls, TLS_NAMES);
+  if (unknown !== null) throw invalid(unknown);
   const { id, clusterId, listen, facts = {}, secret } = options;
   const limits = resolveLimits(options.limits ?? {});
   if (!isNodeId(id)) throw invalid(`expected a node id, got ${JSON.stringify(id)}`);

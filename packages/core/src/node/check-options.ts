@@ -1,4 +1,5 @@
 import { RaftError } from '../errors.ts';
+import { whyUnknownOption } from '../system/unknown-options.ts';
 import { whyNoSnapshots } from './capture.ts';
 import type { NodeOptions, NodeWarning } from './types.ts';
 import { isPromise, kindOf } from './values.ts';
@@ -73,11 +74,15 @@ const CHECKS: Readonly<Record<keyof Options, Check>> = {
 };
 
 /**
- * Fails with `invalid_argument` if an option has a value that cannot work. Returns warnings for options that are merely
- * suspicious.
+ * Fails with `invalid_argument` if an option is unknown or has a value that cannot work. Returns warnings for options
+ * that are merely suspicious.
  */
 export function checkOptions(options: Options): NodeWarning[] {
   if (kindOf(options) !== 'object') throw invalid(`expected an object of options, got ${kindOf(options)}`);
+  const unknown =
+    whyUnknownOption('startNode', options, CHECKS) ??
+    whyUnknownOption("startNode's leases", options.leases, { maxClockDrift: true });
+  if (unknown !== null) throw invalid(unknown);
   for (const [name, check] of Object.entries(CHECKS)) {
     const value: unknown = options[name as keyof Options];
     const expected = check(value);
@@ -90,23 +95,8 @@ export function checkOptions(options: Options): NodeWarning[] {
     throw invalid(
       'expected stateMachine to be an object, got a class or function: call it, with `new` if it is a class',
     );
-  const messages = Object.keys(options).flatMap((name) => {
-    // Spreading an object, as in `{ ...storage }`, adds unrelated properties, so only names that resemble a known
-    // option are reported.
-    const meant = Object.hasOwn(CHECKS, name)
-      ? undefined
-      : Object.keys(CHECKS).find((known) => isNear(name, known));
-    return meant === undefined
-      ? []
-      : [`the option ${name} is unknown and has no effect; did you mean ${meant}?`];
-  });
   const missing = whyNoSnapshots(options.stateMachine);
-  if (missing !== null) messages.push(missing);
-  return messages.map((message) => ({ type: 'warning', code: 'suspicious_option', message }));
-}
-
-function isNear(name: string, known: string): boolean {
-  return known.toLowerCase().startsWith(name.toLowerCase().slice(0, 9)) && name.length >= 5;
+  return missing === null ? [] : [{ type: 'warning', code: 'suspicious_option', message: missing }];
 }
 
 function invalid(message: string): RaftError {

@@ -263,8 +263,13 @@ describe('an option', () => {
     });
   });
 
-  it('that seems misspelt is reported', async () => {
-    const { events } = await single({}, { electionTimeout: 1 });
-    expect(events[1]).toMatchObject({ code: 'suspicious_option', message: saying(/electionTimeoutMs/) });
-  });
+  it.each([{ electionTimeout: 1 }, { leases: { drift: 1 } }])(
+    'that is unknown is refused: %j',
+    async (options) => {
+      await expect(single({}, options)).rejects.toMatchObject({
+        code: 'invalid_argument',
+        message: saying(/has no option "(electionTimeout|drift)"/),
+      });
+    },
+  );
 });

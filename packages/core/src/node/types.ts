@@ -78,7 +78,7 @@ export type StepWatch = (input: Input, effects: readonly Effect[], view: RaftVie
  * - `unreadable_snapshot`: the store failed to verify the newest snapshot with `error`, so the node takes a new one.
  * - `callback_threw`: a callback of `propose` or `read` threw `error`.
  * - `slow_election`: the election timeout was too short for a new leader to be elected in the first attempts.
- * - `suspicious_option`: an option seems misspelt, or the state machine lacks `snapshot` or `restore`.
+ * - `suspicious_option`: the state machine lacks `snapshot` or `restore`.
  */
 export interface NodeWarning {
   readonly type: 'warning';

@@ -1,3 +1,4 @@
+import { type OptionNames, whyUnknownOption } from '../system/unknown-options.ts';
 import { DEFAULT_LIMITS, type RaftLimits } from '../raft/config.ts';
 import { configuration } from '../raft/configuration.ts';
 import type { Effect } from '../raft/effect.ts';
@@ -42,6 +43,16 @@ export class ScriptedCluster {
   readonly network: Envelope[] = [];
 
   constructor(options: ScriptedClusterOptions) {
+    const unknown = whyUnknownOption('ScriptedCluster', options, {
+      size: true,
+      learners: true,
+      spares: true,
+      limits: true,
+      disks: true,
+      seed: true,
+      onEffect: true,
+    } satisfies OptionNames<ScriptedClusterOptions>);
+    if (unknown !== null) throw new TypeError(unknown);
     const { size, learners = 0, spares = 0, limits = {}, disks = {}, seed = 1, onEffect } = options;
     const ids = Array.from({ length: size + learners + spares }, (_, position) => nodeId(`n${position + 1}`));
     const members = configuration(ids.slice(0, size), ids.slice(size, size + learners));

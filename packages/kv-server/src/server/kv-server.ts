@@ -39,6 +39,7 @@ import type { KvService } from '../service/kv-service.ts';
 import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
+import { checkOptionNames } from './check-option-names.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
 import { DiskTrimmer } from './disk-trimmer.ts';
@@ -464,6 +465,7 @@ export class KvServer {
  * or as `net.Server` does when the address for clients is not available. After a failure, nothing stays open.
  */
 export async function startServer(options: KvServerOptions): Promise<KvServer> {
+  checkOptionNames(options);
   const server = new KvServer(completeOptions(options));
   await server.run();
   return server;

@@ -36,7 +36,6 @@ import type { AuditOptions } from '../service/auth/audit.ts';
 import { checkInterceptors, type ServerInterceptor } from '../service/intercept/interceptor.ts';
 import type { Authorise } from '../service/service-options.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
-import { refuseRenamedOptions } from '../util/renamed-options.ts';
 
 /** How a server is set up. All times are in milliseconds. */
 export interface KvServerOptions extends EngineOptions {
@@ -261,7 +260,6 @@ const DEFAULT_MAX_CONNECTIONS = 10_000;
 export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
-  refuseRenamedOptions(options, { openDoors: 'openApis', knockMs: 'peerDetectionMs' });
   const limits = options.limits ?? DEFAULT_LIMITS;
   const { memoryBytes } = options;
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);

@@ -13,7 +13,7 @@ import type { Sender } from '../machine/access/sender.ts';
 import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
-import { refuseRenamedOptions } from '../util/renamed-options.ts';
+import { refuseUnknownOptions } from '../util/unknown-options.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import { admitCommand } from './admit-command.ts';
 import { isAdvertised } from './advertised-address.ts';
@@ -45,7 +45,7 @@ import { readBody } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import { reserveAnswer } from './reserve-answer.ts';
-import type { KvServiceOptions } from './service-options.ts';
+import { OPTION_NAMES, type KvServiceOptions } from './service-options.ts';
 import { emptyTransaction, SortedIndexBuilder } from './sorted-index-builder.ts';
 import { WatchService } from './watch/watch-service.ts';
 import type { OnChanges, OpenWatch } from './watch/watches.ts';
@@ -102,7 +102,7 @@ export class KvService {
   #stopping = false;
 
   constructor(options: KvServiceOptions) {
-    refuseRenamedOptions(options, { passOn: 'forwardWrites' });
+    refuseUnknownOptions('KvService', options, OPTION_NAMES, new Map([['passOn', 'forwardWrites']]));
     this.limits = options.limits;
     this.#options = options;
     const memoryBytes = options.maxRequestMemoryBytes ?? DEFAULT_REQUEST_MEMORY_BYTES;

@@ -1,5 +1,6 @@
 import type { Command, ErrorReply, Limits } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
+import type { OptionNames } from '@seaworthy/core/internal';
 
 import type { Headroom } from '../admission/headroom.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
@@ -66,3 +67,25 @@ export interface KvServiceOptions {
    */
   readonly forwardWrites?: boolean;
 }
+
+export const OPTION_NAMES: OptionNames<KvServiceOptions> = {
+  stateMachine: true,
+  clock: true,
+  limits: true,
+  settings: true,
+  fitSettings: true,
+  findUrl: true,
+  authorise: true,
+  takesCertificates: true,
+  audit: true,
+  onInternal: true,
+  tracer: true,
+  maxInFlight: true,
+  maxRequestMemoryBytes: true,
+  headroom: true,
+  isReplaying: true,
+  maxQueueDelayMs: true,
+  rates: true,
+  memberLevel: true,
+  forwardWrites: true,
+};

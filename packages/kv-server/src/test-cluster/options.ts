@@ -52,8 +52,16 @@ export function checkOptions(options: TestClusterOptions): void {
   const taken = SET_BY_CLUSTER.find((name) => name in server);
   if (taken !== undefined)
     throw invalidArgument(`a test cluster takes no server.${taken}; use startServer for that`);
+  checkClientOptions(options.client);
   if (!Number.isInteger(nodes) || nodes < 1 || nodes > MAX_NODES)
     throw invalidArgument(`expected nodes to be a whole number from 1 to ${MAX_NODES}, got ${nodes}`);
+}
+
+/** Refuses the options of a client that the cluster would overrule. The client itself checks the others. */
+export function checkClientOptions(options: Partial<ClientOptions> = {}): void {
+  const taken = (['endpoints', 'discover', 'tls'] as const).find((name) => options[name] !== undefined);
+  if (taken !== undefined)
+    throw invalidArgument(`a client of a test cluster takes no ${taken}; use connect of the client for that`);
 }
 
 export function invalidArgument(message: string): SeaworthyError {

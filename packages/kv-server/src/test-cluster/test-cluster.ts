@@ -11,7 +11,13 @@ import { MemoryNetwork } from '@seaworthy/transport-ws/testing';
 
 import { NEWEST_LEVEL } from '../machine/entries/level.ts';
 import { MemoryNode } from './memory-node.ts';
-import { checkOptions, invalidArgument, type TestClientOptions, type TestClusterOptions } from './options.ts';
+import {
+  checkClientOptions,
+  checkOptions,
+  invalidArgument,
+  type TestClientOptions,
+  type TestClusterOptions,
+} from './options.ts';
 import { StoppableClock } from './stoppable-clock.ts';
 import { TcpProxy } from './tcp-proxy.ts';
 
@@ -64,6 +70,7 @@ export class TestCluster {
 
   /** Connects a further client, which {@link cutOff} treats separately. The cluster closes it. */
   async connect(options: TestClientOptions = {}): Promise<Client> {
+    checkClientOptions(options);
     return await this.#connect(await this.#enqueue(() => this.#openRoute()), options);
   }
 

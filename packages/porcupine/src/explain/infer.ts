@@ -11,6 +11,7 @@ import type { Ordered } from './order.ts';
 import { relax } from './relax.ts';
 import { tryOrder, tryProblem } from './trial.ts';
 import type { Trialled, TrialLimits } from './trial.ts';
+import { refuseUnknownOptions } from '../unknown-options.ts';
 
 /**
  * What the results of the other operations reveal about an operation of unknown outcome:
@@ -46,6 +47,7 @@ export function inferOutcomes<S, I, O>(
   model: Model<S, I, O>,
   options: InferOptions = {},
 ): ReadonlyMap<number, Inference> {
+  refuseUnknownOptions('inferOutcomes', options, { timeLimit: true, memoryLimit: true, now: true });
   const now = options.now ?? (() => performance.now());
   const limits: TrialLimits = {
     now,

@@ -3,6 +3,7 @@ import type { RawEvent } from './event.ts';
 import { historyParser } from './format.ts';
 import type { HistoryFormat } from './format.ts';
 import { HistoryTextError } from './place.ts';
+import { type OptionNames } from '../unknown-options.ts';
 
 /** The format and encoding of a history. */
 export interface TextOptions {
@@ -16,6 +17,8 @@ export interface TextOptions {
   /** The maximum number of characters in one line, or in one operation in EDN. Default: 8 Mi. */
   readonly maxEventLength?: number;
 }
+
+export const TEXT_OPTIONS: OptionNames<TextOptions> = { format: true, encoding: true, maxEventLength: true };
 
 /** Splits a text that arrives in chunks into raw events, without interpreting them. */
 export class EventReader {

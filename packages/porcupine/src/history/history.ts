@@ -1,12 +1,13 @@
 import type { Operation } from '../operation.ts';
 import { decodeText } from './encoding.ts';
 import type { HistoryEvent, RawEvent } from './event.ts';
-import { EventReader } from './event-reader.ts';
+import { EventReader, TEXT_OPTIONS } from './event-reader.ts';
 import type { TextOptions } from './event-reader.ts';
 import type { HistoryFormat } from './format.ts';
-import { Pairing } from './pairing.ts';
+import { Pairing, PAIRING_OPTIONS } from './pairing.ts';
 import type { GrowingOperation, PairingOptions } from './pairing.ts';
 import { Times } from './times.ts';
+import { refuseUnknownOptions } from '../unknown-options.ts';
 
 /** How a model reads its operations from events. Both functions throw {@link HistoryError}. */
 export interface HistoryCodec<I, O> {
@@ -62,6 +63,7 @@ export function parseHistory<I, O>(
   codec: HistoryCodec<I, O>,
   options: ReadOptions = {},
 ): History<I, O> {
+  refuseUnknownOptions('parseHistory', options, { ...PAIRING_OPTIONS, ...TEXT_OPTIONS });
   const reader = new HistoryReader(codec, options);
   reader.write(text);
   return reader.end();
@@ -78,6 +80,7 @@ export async function readHistoryStream<I, O>(
   codec: HistoryCodec<I, O>,
   options: ReadOptions = {},
 ): Promise<History<I, O>> {
+  refuseUnknownOptions('readHistoryStream', options, { ...PAIRING_OPTIONS, ...TEXT_OPTIONS });
   const reader = new HistoryReader(codec, options);
   for await (const text of decodeText(chunks, options.encoding)) reader.write(text);
   return reader.end();

@@ -5,6 +5,7 @@ import { Clock, problem, readEvent, show } from './event.ts';
 import type { EventType, HistoryEvent, RawEvent } from './event.ts';
 import { IndependentKeys } from './independent.ts';
 import type { HistoryCodec } from './history.ts';
+import { type OptionNames } from '../unknown-options.ts';
 
 /** A mutable operation, which is filled in when its completion is read. */
 export type GrowingOperation<I, O> = { -readonly [K in keyof Operation<I, O>]: Operation<I, O>[K] };
@@ -31,6 +32,8 @@ export interface PairingOptions {
   /** Whether a read that returns `nil` or `null` found an absent key, or has an unknown result. Default: `absent`. */
   readonly nil?: NilMeaning;
 }
+
+export const PAIRING_OPTIONS: OptionNames<PairingOptions> = { order: true, nil: true };
 
 /** The possible meanings of a read that returns `nil`. */
 export const NIL_MEANINGS = ['absent', 'unknown'] as const;

@@ -1,5 +1,5 @@
 import { ArgumentError } from '../errors.ts';
-import { readEventStream } from '../history/event-reader.ts';
+import { readEventStream, TEXT_OPTIONS } from '../history/event-reader.ts';
 import type { TextOptions } from '../history/event-reader.ts';
 import { problem, readFields, readType, show } from '../history/event.ts';
 import type { RawEvent } from '../history/event.ts';
@@ -8,6 +8,7 @@ import type { Process } from '../isolation/read/event-pairing.ts';
 import { findBankFault, totalOf } from './find-bank-fault.ts';
 import type { Balances } from './find-bank-fault.ts';
 import type { InvariantResult, InvariantViolation } from './invariant-result.ts';
+import { type OptionNames, refuseUnknownOptions } from '../unknown-options.ts';
 
 export interface BankOptions {
   /**
@@ -18,6 +19,8 @@ export interface BankOptions {
   /** Whether a balance may be below 0. Default: false. */
   readonly negativeBalances?: boolean | undefined;
 }
+
+const BANK_OPTIONS: OptionNames<BankOptions> = { total: true, negativeBalances: true };
 
 interface Read {
   readonly id: number;
@@ -42,6 +45,7 @@ const SHOWN_ACCOUNTS = 20;
  * @throws {HistoryError} whose `line` is the position in the sequence, from 1.
  */
 export function checkBank(events: Iterable<unknown>, options: BankOptions = {}): InvariantResult {
+  refuseUnknownOptions('checkBank', options, BANK_OPTIONS);
   const bank = new Bank(options);
   let line = 0;
   for (const value of events) bank.add({ line: ++line, value });
@@ -57,6 +61,7 @@ export async function checkBankStream(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   options: BankOptions & TextOptions = {},
 ): Promise<InvariantResult> {
+  refuseUnknownOptions('checkBankStream', options, { ...BANK_OPTIONS, ...TEXT_OPTIONS });
   const bank = new Bank(options);
   await readEventStream(chunks, (event) => bank.add(event), options);
   return bank.check();

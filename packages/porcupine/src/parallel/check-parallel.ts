@@ -6,7 +6,7 @@ import { partitionBy } from '../model.ts';
 import type { Model, Partition } from '../model.ts';
 import { isOptional } from '../operation.ts';
 import type { Operation } from '../operation.ts';
-import { settle, validateOperations } from '../options.ts';
+import { settle, validateOperations, CHECK_OPTIONS } from '../options.ts';
 import type { CheckOptions } from '../options.ts';
 import type { CheckResult, CheckStats, PartitionResult, Progress } from '../result.ts';
 import { importModel, toPortable } from './import-model.ts';
@@ -15,6 +15,7 @@ import { ABORTED, commonTime, createFlags, INVALID } from './protocol.ts';
 import type { Finding, Job } from './protocol.ts';
 import { deal } from './share.ts';
 import { runThread } from './thread.ts';
+import { refuseUnknownOptions } from '../unknown-options.ts';
 
 export interface ParallelOptions<I = unknown, O = unknown> extends Omit<CheckOptions<I, O>, 'now'> {
   /** The maximum number of threads. No more threads than partitions are started. Default: the available parallelism. */
@@ -37,6 +38,7 @@ export async function checkParallel<I, O>(
   reference: ModelReference,
   options: ParallelOptions<I, O> = {},
 ): Promise<CheckResult<I, O>> {
+  refuseUnknownOptions('checkParallel', options, { ...CHECK_OPTIONS, workers: true });
   const { workers = availableParallelism() } = options;
   if (!Number.isInteger(workers) || workers < 1) {
     throw new ArgumentError(`expected workers to be a whole number of at least 1, found ${workers}`);

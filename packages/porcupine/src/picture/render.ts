@@ -8,6 +8,7 @@ import { encodePicture } from './encode.ts';
 import type { PictureOptions, PictureSource } from './encode.ts';
 import { escapeHtml, escapeJson } from './html.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page.generated.ts';
+import { refuseUnknownOptions } from '../unknown-options.ts';
 
 /**
  * Renders a checked history as one self-contained HTML page. The page has a lane for each process. It shows the
@@ -23,6 +24,15 @@ export function renderPicture<S, I, O>(
   result: CheckResult<I, O>,
   options: PictureOptions<S, I, O>,
 ): string {
+  refuseUnknownOptions('renderPicture', options, {
+    model: true,
+    title: true,
+    annotations: true,
+    time: true,
+    inferences: true,
+    timeLimit: true,
+    memoryLimit: true,
+  });
   const data = encodePicture(source, result, options);
   const sentences = data.partitions.flatMap(({ violation }) => violation?.sentence ?? []);
   return renderPage(data, sentences);
@@ -40,6 +50,7 @@ export function renderIsolationPicture(
   result: IsolationResult,
   options: IsolationPictureOptions = {},
 ): string {
+  refuseUnknownOptions('renderIsolationPicture', options, { title: true });
   const data = encodeIsolationPicture(history, result, options);
   const { examples, forbidden, mistakes } = data.transactions!;
   const told = examples.slice(0, forbidden).flatMap((example) => [example, ...example.edges]);

@@ -12,6 +12,7 @@ import type { UnknownReason, Verdict } from '../result.ts';
 import type { FrontierMemory } from './frontier.ts';
 import { KeyChecker } from './key-checker.ts';
 import type { Hold, StreamPartition } from './key-checker.ts';
+import { refuseUnknownOptions } from '../unknown-options.ts';
 
 export interface StreamOptions {
   /**
@@ -96,6 +97,15 @@ export function createChecker<S, I, O>(
   model: Model<S, I, O> & HistoryCodec<I, O>,
   options: StreamOptions = {},
 ): StreamChecker {
+  refuseUnknownOptions('createChecker', options, {
+    maxStates: true,
+    maxHeld: true,
+    context: true,
+    contextKeys: true,
+    onInvalid: true,
+    timeLimit: true,
+    memoryLimit: true,
+  });
   return new Checker(model, settle(options));
 }
 

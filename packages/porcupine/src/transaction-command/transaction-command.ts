@@ -1,5 +1,5 @@
 import { HeapWatch } from '../heap-watch.ts';
-import type { TextOptions } from '../history/event-reader.ts';
+import { type TextOptions, TEXT_OPTIONS } from '../history/event-reader.ts';
 import { printable } from '../history/event.ts';
 import { checkBankStream } from '../invariants/check-bank.ts';
 import { checkLongFork } from '../invariants/check-long-fork.ts';
@@ -15,6 +15,7 @@ import type { Verdict } from '../result.ts';
 import type { TransactionCheck } from './choose-check.ts';
 import { describeInvariant } from './invariant-text.ts';
 import { describeIsolation } from './isolation-text.ts';
+import { pickOptions } from '../unknown-options.ts';
 
 /** The input and output of a `check` command, for every kind of check. */
 export interface CommandIo {
@@ -57,15 +58,20 @@ async function checkTransactions(
   check: TransactionCheck,
   io: CommandIo,
 ): Promise<TransactionReport | undefined> {
+  const reading = pickOptions(io.reading, TEXT_OPTIONS);
   if ('isolation' in check) {
+    const { isolation, ...options } = check;
     const history = await readOrStop(io, (chunks) =>
-      readTransactionStream(chunks, { ...io.reading, ...check }),
+      readTransactionStream(chunks, { ...reading, ...options }),
     );
-    return history && reportIsolation(history, check.isolation, io);
+    return history && reportIsolation(history, isolation, io);
   }
   const result = await readOrStop(io, async (chunks) => {
-    if (check.model === 'bank') return checkBankStream(chunks, { ...io.reading, ...check });
-    const history = await readTransactionStream(chunks, { ...io.reading, model: 'rw-register' });
+    if (check.model === 'bank') {
+      const { model: _model, ...options } = check;
+      return checkBankStream(chunks, { ...reading, ...options });
+    }
+    const history = await readTransactionStream(chunks, { ...reading, model: 'rw-register' });
     io.releaseInterrupt();
     return checkLongFork(history);
   });

@@ -7,6 +7,7 @@ import {
   type FileSystem,
   type OpenMode,
 } from '../file-system/file-system.ts';
+import { type OptionNames, whyUnknownOption } from '@seaworthy/core/internal';
 import { FaultPlan, fault, type Fault, type FileOperation } from './fault-plan.ts';
 import { DamagePlan, type Damage, type DamageOptions } from './damage.ts';
 import { directoryAt, fileAt, findNode, placeOf, SimulatedDirectory } from './simulated-directory.ts';
@@ -47,6 +48,11 @@ export class SimulatedFileSystem implements FileSystem {
   #used: number | null = 0;
 
   constructor(options: SimulatedFileSystemOptions = {}) {
+    const unknown = whyUnknownOption('SimulatedFileSystem', options, {
+      capacityBytes: true,
+      before: true,
+    } satisfies OptionNames<SimulatedFileSystemOptions>);
+    if (unknown !== null) throw new TypeError(unknown);
     this.capacityBytes = options.capacityBytes ?? Infinity;
     this.#before = options.before ?? null;
   }

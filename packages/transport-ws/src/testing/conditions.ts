@@ -1,4 +1,5 @@
 import type { Random } from '@seaworthy/core';
+import { whyUnknownOption } from '@seaworthy/core/internal';
 
 /** How well one direction between two nodes works. Rates are probabilities from 0 to 1. */
 export interface LinkConditions {
@@ -42,6 +43,8 @@ export class Fate {
 
 /** Applies `change` to `base` and validates the result. Throws a `RangeError` that says what was expected. */
 export function changeConditions(base: LinkConditions, change: Partial<LinkConditions>): LinkConditions {
+  const unknown = whyUnknownOption('a link', change, QUIET);
+  if (unknown !== null) throw new RangeError(unknown);
   const conditions = { ...base, ...change };
   // If only the minimum delay is raised, the maximum rises with it.
   if (change.maxDelayMs === undefined && conditions.maxDelayMs < conditions.minDelayMs)

@@ -9,6 +9,7 @@ import type {
   TransportHandler,
 } from '@seaworthy/core';
 
+import { type OptionNames, whyUnknownOption } from '@seaworthy/core/internal';
 import { decodeMessages, encodeMessages, PER_FRAME_BYTES } from '../codec/frame.ts';
 import { itemsOf, MAX_ITEMS_PER_FRAME } from '../codec/message.ts';
 import { parseAddress } from '../address.ts';
@@ -84,6 +85,14 @@ export class MemoryNetwork {
   readonly #pipes = new Set<OpenPipe>();
 
   constructor(options: MemoryNetworkOptions) {
+    const unknown = whyUnknownOption('MemoryNetwork', options, {
+      clock: true,
+      random: true,
+      conditions: true,
+      detectAfterMs: true,
+      limits: true,
+    } satisfies OptionNames<MemoryNetworkOptions>);
+    if (unknown !== null) throw new TypeError(unknown);
     this.#clock = options.clock;
     this.#fate = new Fate(options.random);
     this.#limits = resolveLimits(options.limits ?? {});

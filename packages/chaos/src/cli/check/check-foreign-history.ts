@@ -16,7 +16,7 @@ import {
   readForeignOperations,
   type ForeignOperation,
 } from './foreign-operations.ts';
-import type { HistorySource } from './history-source.ts';
+import { type HistorySource, readOptionsOf } from './history-source.ts';
 import { MaelstromCodec, withMaelstromFinals } from './maelstrom-codecs.ts';
 import type { ChosenModel } from './models.ts';
 import type { CheckCommandOptions } from './options.ts';
@@ -48,7 +48,7 @@ export async function checkForeignHistory(
   const codec = ofMaelstrom ?? new ForeignCodec(name, standIns);
   const operations = await readOrStop(
     source.io(options, { keep }),
-    (chunks) => readForeignOperations(chunks, codec, options),
+    (chunks) => readForeignOperations(chunks, codec, readOptionsOf(options)),
     () => codec.operations * BYTES_PER_OPERATION,
   );
   if (operations === undefined) return undefined;

@@ -2,7 +2,7 @@ import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { addAbortSignal } from 'node:stream';
 
-import { ArgumentError, HistoryError } from '@seaworthy/porcupine';
+import { ArgumentError, HistoryError, type ReadOptions } from '@seaworthy/porcupine';
 import type { runTransactionCommand } from '@seaworthy/porcupine/internal';
 
 import { ChaosError, messageOf } from '../../errors.ts';
@@ -34,7 +34,7 @@ export class HistorySource {
     const { html, signal } = options;
     return {
       open: () => this.#read(keep),
-      reading: options,
+      reading: readOptionsOf(options),
       readError: (cause) => this.#readError(cause),
       picture: html === undefined ? undefined : { write: (page) => writePicture(html, page) },
       signal,
@@ -78,4 +78,14 @@ async function writePicture(path: string, page: string): Promise<void> {
       cause,
     });
   }
+}
+
+/** The flags that say how to read a history. */
+export function readOptionsOf({ format, encoding, nil, order }: CheckCommandOptions): ReadOptions {
+  return {
+    ...(format === undefined ? {} : { format }),
+    ...(encoding === undefined ? {} : { encoding }),
+    ...(nil === undefined ? {} : { nil }),
+    ...(order === undefined ? {} : { order }),
+  };
 }

@@ -1,5 +1,6 @@
 import type { OpenAPIHono } from '@hono/zod-openapi';
 import { type Clock, systemClock } from '@seaworthy/core';
+import type { OptionNames } from '@seaworthy/core/internal';
 import { runInSlices } from '@seaworthy/replica/internal';
 
 import { watchSlots } from '../shared/watch-feed.ts';
@@ -8,7 +9,7 @@ import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { refuseRenamedOptions } from '../../util/renamed-options.ts';
+import { refuseUnknownOptions } from '../../util/unknown-options.ts';
 import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { EtcdHealth } from '../etcd/health.ts';
 import type { Method } from '../grpc/method.ts';
@@ -52,12 +53,27 @@ export interface HttpApiOptions {
   readonly clock?: Clock;
 }
 
+const OPTION_NAMES: OptionNames<HttpApiOptions> = {
+  service: true,
+  operations: true,
+  changeMembers: true,
+  probes: true,
+  accounts: true,
+  backups: true,
+  etcd: true,
+  etcdHealth: true,
+  live: true,
+  onInternal: true,
+  watchers: true,
+  clock: true,
+};
+
 /** OpenAPI documents, cached by the set of enabled routes, because generating a document is slow. */
 const descriptions = new Map<string, string>();
 
 /** The HTTP API as a Hono application. */
 export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
-  refuseRenamedOptions(options, { sights: 'probes' });
+  refuseUnknownOptions('createHttpApi', options, OPTION_NAMES, new Map([['sights', 'probes']]));
   const {
     service,
     operations,

@@ -16,7 +16,7 @@ import { TickBudget } from '../../admission/tick-budget.ts';
 import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { remoteOf } from '../../util/remote-address.ts';
-import { refuseRenamedOptions } from '../../util/renamed-options.ts';
+import { refuseUnknownOptions } from '../../util/unknown-options.ts';
 import { isCrossOrigin } from '../http/browsers.ts';
 import { HttpError } from '../http/http-error.ts';
 import { rawResponse } from '../http/raw-response.ts';
@@ -58,7 +58,12 @@ export class NativeApi {
   #closing = false;
 
   constructor(options: NativeApiOptions) {
-    refuseRenamedOptions(options, { onOffence: 'onViolation' });
+    refuseUnknownOptions(
+      'NativeApi',
+      options,
+      { service: true, clock: true, welcome: true, onViolation: true },
+      new Map([['onOffence', 'onViolation']]),
+    );
     this.#options = options;
     this.#redirects = new RecentRedirects(options.clock);
     this.#budget = new TickBudget(options.service.bulkThrottle, REQUESTS_PER_TICK);

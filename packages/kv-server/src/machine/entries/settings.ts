@@ -52,6 +52,8 @@ const settingsSchema = z.strictObject({
 /** Old logs lack the fields that feature levels 2 and 5 added, so these are optional. */
 export type Settings = Readonly<z.infer<typeof settingsSchema>>;
 
+export const SETTING_NAMES: Readonly<Record<keyof Settings, unknown>> = settingsSchema.shape;
+
 /** The defaults for absent fields; all releases must agree on them. */
 export const INITIAL_HISTORY = { historyMs: 300_000, historyBytes: 16_777_216, quotaBytes: 0 } as const;
 

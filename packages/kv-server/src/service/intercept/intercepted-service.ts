@@ -26,8 +26,9 @@ const READS: ReadonlySet<Request['op']> = new Set<Request['op']>(['get', 'query'
  * Creates the service of a server. Without interceptors, this is the plain `KvService`, which avoids the decoding and
  * allocation that interceptors need.
  */
-export function createService(options: KvServiceOptions & InterceptionOptions): KvService {
-  return options.interceptors.length === 0 ? new KvService(options) : new InterceptedService(options);
+export function createService(given: KvServiceOptions & InterceptionOptions): KvService {
+  const { interceptors, onWarning: _onWarning, ...options } = given;
+  return interceptors.length === 0 ? new KvService(options) : new InterceptedService(options, given);
 }
 
 /** A service that runs the interceptors before the two methods through which every API reaches the store. */
@@ -44,10 +45,10 @@ class InterceptedService extends KvService {
   /** Requests that wait for their interceptors or for their turn. */
   #waiting = 0;
 
-  constructor(options: KvServiceOptions & InterceptionOptions) {
+  constructor(options: KvServiceOptions, interception: InterceptionOptions) {
     super(options);
     this.#options = options;
-    this.#interception = new Interception(options, this.privileges, (why) => this.refused(why));
+    this.#interception = new Interception(interception, this.privileges, (why) => this.refused(why));
     this.privileges.interception = this.#interception;
   }
 

@@ -1,8 +1,9 @@
-import { EventReader, readEventStream } from '../../history/event-reader.ts';
+import { EventReader, readEventStream, TEXT_OPTIONS } from '../../history/event-reader.ts';
 import type { TextOptions } from '../../history/event-reader.ts';
 import type { TransactionHistory } from '../transaction-history.ts';
-import { TransactionRecorder } from './transaction-recorder.ts';
+import { TransactionRecorder, TRANSACTION_OPTIONS } from './transaction-recorder.ts';
 import type { TransactionOptions } from './transaction-recorder.ts';
+import { refuseUnknownOptions, pickOptions } from '../../unknown-options.ts';
 
 /**
  * Reads transactions from events that are objects already.
@@ -24,7 +25,8 @@ export function parseTransactions(
   text: string,
   options: TransactionOptions & TextOptions,
 ): TransactionHistory {
-  const recorder = new TransactionRecorder(options);
+  refuseUnknownOptions('parseTransactions', options, { ...TRANSACTION_OPTIONS, ...TEXT_OPTIONS });
+  const recorder = new TransactionRecorder(pickOptions(options, TRANSACTION_OPTIONS));
   const reader = new EventReader((event) => recorder.addRaw(event), options);
   reader.write(text);
   const format = reader.end();
@@ -41,7 +43,8 @@ export async function readTransactionStream(
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   options: TransactionOptions & TextOptions,
 ): Promise<TransactionHistory> {
-  const recorder = new TransactionRecorder(options);
+  refuseUnknownOptions('readTransactionStream', options, { ...TRANSACTION_OPTIONS, ...TEXT_OPTIONS });
+  const recorder = new TransactionRecorder(pickOptions(options, TRANSACTION_OPTIONS));
   const format = await readEventStream(chunks, (event) => recorder.addRaw(event), options);
   return { ...recorder.end(), ...format };
 }

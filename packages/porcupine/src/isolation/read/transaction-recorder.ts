@@ -10,6 +10,7 @@ import type { Step, Transaction, TransactionModel } from '../transaction.ts';
 import { EventPairing, readSession } from './event-pairing.ts';
 import type { Process } from './event-pairing.ts';
 import { stepFunction, StepReader } from './step-reader.ts';
+import { type OptionNames, refuseUnknownOptions } from '../../unknown-options.ts';
 
 /** Options for interpreting the events in a history of transactions. */
 export interface TransactionOptions {
@@ -30,6 +31,13 @@ export interface TransactionOptions {
    */
   readonly initial?: string | number | undefined;
 }
+
+export const TRANSACTION_OPTIONS: OptionNames<TransactionOptions> = {
+  model: true,
+  commitOrder: true,
+  requireCommitOrder: true,
+  initial: true,
+};
 
 type Fields = Record<string, unknown>;
 
@@ -66,6 +74,7 @@ export class TransactionRecorder {
 
   /** @throws {ArgumentError} */
   constructor(options: TransactionOptions) {
+    refuseUnknownOptions('a history of transactions', options, TRANSACTION_OPTIONS);
     const {
       model,
       commitOrder,
