@@ -4,13 +4,14 @@ import type { Address, Certificates } from '@seaworthy/replica/internal';
 
 import { ConnectionLimiter } from '../admission/connection-limiter.ts';
 import { connectionsWithin, descriptorLimit } from '../admission/descriptors.ts';
+import { HostCheck } from '../api/shared/host-check.ts';
 import { watchSlots } from '../api/shared/watch-feed.ts';
 import { createEtcdApi } from '../api/etcd/etcd-api.ts';
 import { GrpcApi } from '../api/grpc/grpc-api.ts';
 import type { Http2Error } from '../api/grpc/http2/errors.ts';
 import { meteredMethods } from '../api/grpc/metered-methods.ts';
 import { AllowedOrigins } from '../api/http/allowed-origins.ts';
-import { whyBrowserRefused } from '../api/http/browsers.ts';
+import { whyBrowserRefused, whyHostRefused } from '../api/http/browsers.ts';
 import type { HttpError } from '../api/http/http-error.ts';
 import type { ChangeMembers } from '../api/http/member-routes.ts';
 import { whyUnread } from '../api/http/why-unread.ts';
@@ -78,7 +79,9 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   service.memoryGuard.output.onDrop = (message) =>
     onWarning({ component: 'clients', code: 'slow_reader', message });
   const meter = monitor.meters.grpc;
+  const hosts = new HostCheck({ ...options, isAccessControlOn: () => service.privileges.guard.isOn });
   const grpc = new GrpcApi({
+    hosts,
     service,
     clock,
     methods: etcd,
@@ -119,7 +122,6 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     app.fetch(request, bindings);
   const maxConnections = withinDescriptors(options);
   const tls = certificates === null ? undefined : { ...options.tls, certificates };
-  const hosts = publicNamesOf(options);
   const refusePage = (request: IncomingMessage): HttpError | null => whyBrowserRefused(request, hosts);
   const refuse = (request: IncomingMessage): HttpError | null =>
     refusePage(request) ?? whyUnread(request, service);
@@ -139,6 +141,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     origins,
     refuse,
     refuseUpgrade: refusePage,
+    refuseAtHealth: (request) => whyHostRefused(request, hosts),
     // Send clients away early only if the stop has a delay or a wait. Otherwise, such a client would reconnect just as
     // the port closes.
     isDraining: () => monitor.stopping && options.shutdownDelayMs + options.shutdownWaitMs > 0,
@@ -158,12 +161,6 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     await api.close();
     throw error;
   }
-}
-
-function publicNamesOf({ allowedHosts = [], advertiseClients = '' }: CompleteOptions): readonly string[] {
-  return URL.canParse(advertiseClients)
-    ? [...allowedHosts, new URL(advertiseClients).hostname]
-    : allowedHosts;
 }
 
 /** The main client listener together with the listener of the line protocol. */

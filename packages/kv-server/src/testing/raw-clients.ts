@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { connect as connectHttp2, type IncomingHttpHeaders } from 'node:http2';
+import { connect as connectHttp2, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
 
@@ -20,9 +20,19 @@ export async function sendLines(
 }
 
 /** Makes a unary gRPC call with a framed message, and returns its status. */
-export async function grpcStatus(url: string, path: string, message: Uint8Array): Promise<number> {
+export async function grpcStatus(
+  url: string,
+  path: string,
+  message: Uint8Array,
+  more: OutgoingHttpHeaders = {},
+): Promise<number> {
   const session = connectHttp2(url);
-  const stream = session.request({ ':method': 'POST', ':path': path, 'content-type': 'application/grpc' });
+  const stream = session.request({
+    ':method': 'POST',
+    ':path': path,
+    'content-type': 'application/grpc',
+    ...more,
+  });
   const headers: IncomingHttpHeaders = {};
   const note = (more: IncomingHttpHeaders): unknown => Object.assign(headers, more);
   stream.on('response', note).on('trailers', note).resume().end(message);

@@ -9,6 +9,7 @@ import { outputOf } from '../../admission/output-account.ts';
 import type { GrpcMeter } from '../../health/grpc-meter.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { remoteOf } from '../../util/remote-address.ts';
+import type { HostCheck } from '../shared/host-check.ts';
 import { GrpcConnection } from './grpc-connection.ts';
 import type { Http2Error } from './http2/errors.ts';
 import { Http2Session } from './http2/session.ts';
@@ -20,6 +21,8 @@ export interface GrpcApiOptions {
   /** The methods by their paths, such as `/etcdserverpb.KV/Put`. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly meter: GrpcMeter;
+  /** Default: calls are accepted under any host name. */
+  readonly hosts?: HostCheck;
   /** Whether any method is still working for a call that has ended. Default: never. */
   readonly hasUnfinishedWork?: () => boolean;
   /** Called when a client violates the protocol. */

@@ -6,6 +6,7 @@ import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import { rememberLast } from '../../util/remember-last.ts';
+import { UNKNOWN_HOST } from '../shared/host-check.ts';
 import { CallGate, CallQueues } from './call-gate.ts';
 import type { Header } from './http2/hpack.ts';
 import { encodeHeaders } from './http2/hpack.ts';
@@ -32,10 +33,14 @@ const NO_POST = encodeHeaders([
 ]);
 /** This does not match `application/grpc-web`, which is a different protocol. */
 const GRPC_TYPE = /^application\/grpc(?:$|[+;])/;
+/** Some clients of etcd send their whole list of endpoints as the authority, which is then no host name. */
+const HOST_AND_PORT = /^[\w.-]+(?::\d+)?$/;
 
 /** The parsed headers of a call. */
 export interface CallHeaders {
   readonly path: string;
+  /** The `:authority`, or empty if it names no host. */
+  readonly host: string;
   /** NaN if `grpc-timeout` is malformed. */
   readonly timeoutMs: number;
   readonly needsLeader: boolean;
@@ -100,13 +105,15 @@ export class GrpcConnection implements TrackedConnection {
   }
 
   begin(stream: Http2Stream, headers: readonly Header[]): StreamListener {
-    const { clock, methods, service } = this.#options;
+    const { clock, hosts, methods, service } = this.#options;
     this.#lastRequestAt = clock.monotonicNow();
     const read = this.#readOnce(headers);
     if (Buffer.isBuffer(read)) {
       stream.end(read);
       return IGNORE_STREAM;
     }
+    if (hosts?.refuses(this.#socket, read.host) === true)
+      return refuse(stream, new GrpcError('permissionDenied', UNKNOWN_HOST));
     if (Number.isNaN(read.timeoutMs))
       return refuse(stream, new GrpcError('internal', 'malformed grpc-timeout'));
     const method = methods.get(read.path);
@@ -245,12 +252,15 @@ export class GrpcConnection implements TrackedConnection {
 
   /** Parses the headers. Returns an encoded HTTP error response if the request is not a gRPC call. */
   #read(headers: readonly Header[]): CallHeaders | Buffer {
-    let [path, method, type, token, trace] = ['', '', '', '', ''];
+    let [path, host, method, type, token, trace] = ['', '', '', '', '', ''];
     let [timeoutMs, needsLeader, encoding] = [Infinity, false, 'identity'];
     for (const { name, value } of headers)
       switch (name) {
         case ':path':
           path = value;
+          break;
+        case ':authority':
+          host = HOST_AND_PORT.test(value) ? value : '';
           break;
         case ':method':
           method = value;
@@ -278,7 +288,7 @@ export class GrpcConnection implements TrackedConnection {
       }
     if (!GRPC_TYPE.test(type)) return NO_GRPC;
     if (method !== 'POST') return NO_POST;
-    return { path, timeoutMs, needsLeader, encoding, caller: this.#callerOf(token, trace) };
+    return { path, host, timeoutMs, needsLeader, encoding, caller: this.#callerOf(token, trace) };
   }
 
   #callerOf(authorization: string, trace: string): Caller {

@@ -2,6 +2,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
 import { expect, it } from 'vitest';
 
+import { HostCheck } from '../shared/host-check.ts';
 import { whyBrowserRefused } from './browsers.ts';
 
 const CHROME = {
@@ -19,7 +20,8 @@ function isRefused(
   method = 'GET',
 ): boolean {
   const request = { method, url: '/v1/kv/a', headers, socket } as IncomingMessage;
-  return whyBrowserRefused(request, ['KV.example.com', '*.example.net', 'dotted.example.']) !== null;
+  const allowedHosts = ['KV.example.com', '*.example.net', 'dotted.example.'];
+  return whyBrowserRefused(request, new HostCheck({ allowedHosts, isAccessControlOn: () => true })) !== null;
 }
 
 it.each<[string, IncomingHttpHeaders, object?]>([
@@ -41,7 +43,7 @@ it.each<[string, IncomingHttpHeaders, object?]>([
   ['a browser over TLS', { host, ...CHROME }, { encrypted: true }],
   ['a browser behind a proxy with TLS', { host, ...CHROME, 'sec-fetch-site': 'none' }],
   ['its WebSocket', { host, ...CHROME, origin: `https://${host}` }],
-])('the server accepts %s under any host name', (_, headers, socket) => {
+])('with access control, the server accepts %s under any host name', (_, headers, socket) => {
   expect(isRefused(headers, socket)).toBe(false);
 });
 

@@ -1,22 +1,18 @@
 /**
  * Defences against malicious web pages, which can make a browser send requests to any address that the browser can
  * reach. Two attacks are covered: cross-site request forgery, and DNS rebinding, in which the host name of a page is
- * made to point at this server. Clients other than browsers are not affected.
+ * made to point at this server.
  */
 import type { IncomingMessage } from 'node:http';
-import { isIP } from 'node:net';
-
-import { isLoopback } from '@seaworthy/replica/internal';
 
 import { isOfAllowedOrigin } from '../../service/auth/caller.ts';
+import { isOnLoopback, UNKNOWN_HOST, type HostCheck } from '../shared/host-check.ts';
 import { HttpError } from './http-error.ts';
 
 const FORM_CONTENT_TYPES = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;
 /** Paths on which only browsers are refused for their `Origin`, because some other clients send that header too. */
 const OPEN_PATHS = /^\/v1\/(?:kv|sessions)(?:[/?]|$)/;
 const BROWSER_ENGINE = /AppleWebKit\/|Gecko\//;
-/** Names that an attacker cannot register in public DNS: names without a dot, and private-use domains. */
-const PRIVATE_NAME = /^[^.]*$|\.(?:localhost|local|internal|home\.arpa|svc)$/;
 
 /** Whether the `Origin` header names a different host than the `Host` header. */
 export function isCrossOrigin({ headers: { origin, host } }: IncomingMessage): boolean {
@@ -24,17 +20,19 @@ export function isCrossOrigin({ headers: { origin, host } }: IncomingMessage): b
   return !URL.canParse(origin) || new URL(origin).host !== host;
 }
 
-/**
- * Returns the error for a request that a third-party web page may have caused, or null for any other request. `hosts`
- * lists the public names of this server.
- */
-export function whyBrowserRefused(request: IncomingMessage, hosts: readonly string[]): HttpError | null {
-  const why = isCsrf(request)
-    ? 'forms of web pages of other origins are refused'
-    : mayBeRebound(request, hosts)
-      ? 'web pages under this host name are refused. Use the address of the server or TLS, or add the name to --allowed-hosts'
-      : null;
-  return why === null ? null : new HttpError('invalid_request', why, { status: 403 });
+/** Returns the error for a request that a third-party web page may have caused, or null for any other request. */
+export function whyBrowserRefused(request: IncomingMessage, hosts: HostCheck): HttpError | null {
+  if (isCsrf(request)) return forbidden('forms of web pages of other origins are refused');
+  return mayBeRebound(request, hosts) ? forbidden(UNKNOWN_HOST) : whyHostRefused(request, hosts);
+}
+
+/** Returns the error for a request whose host name is refused whoever has sent it, or null for any other request. */
+export function whyHostRefused({ socket, headers }: IncomingMessage, hosts: HostCheck): HttpError | null {
+  return hosts.refuses(socket, headers.host) ? forbidden(UNKNOWN_HOST) : null;
+}
+
+function forbidden(why: string): HttpError {
+  return new HttpError('invalid_request', why, { status: 403 });
 }
 
 /** Whether the request is a cross-origin POST that a browser sends without a CORS preflight. */
@@ -49,17 +47,17 @@ function isCsrf(request: IncomingMessage): boolean {
   return !OPEN_PATHS.test(url) || BROWSER_ENGINE.test(headers['user-agent'] ?? '');
 }
 
-function mayBeRebound(request: IncomingMessage, hosts: readonly string[]): boolean {
+/** Whether a request that is recognisably from a browser uses a foreign host name. No server accepts such a request. */
+function mayBeRebound(request: IncomingMessage, hosts: HostCheck): boolean {
   const { headers, socket } = request;
-  if (!isOfBrowser(request) || 'encrypted' in socket) return false;
+  if (!isOfBrowser(request)) return false;
   // A request from another allowed origin is not a rebinding attack, because a rebound page appears to have the
   // server's own origin.
   if (isOfAllowedOrigin(request)) return false;
   // Only pages loaded from localhost or over TLS (here through a proxy) send these headers. With TLS, the certificate
   // proves the host name.
   if (headers['sec-fetch-site'] !== undefined || headers.origin?.startsWith('https:') === true) return false;
-  const name = hostNameIn(headers.host ?? '');
-  return isIP(name) === 0 && !PRIVATE_NAME.test(name) && !hosts.some((host) => matches(host, name));
+  return hosts.mayBeRebound(socket, headers.host);
 }
 
 /**
@@ -68,20 +66,5 @@ function mayBeRebound(request: IncomingMessage, hosts: readonly string[]): boole
  */
 function isOfBrowser({ headers: { origin, 'user-agent': agent }, socket }: IncomingMessage): boolean {
   if (agent !== undefined && BROWSER_ENGINE.test(agent)) return true;
-  return (
-    origin !== undefined &&
-    (agent !== undefined || isLoopback((socket.localAddress ?? '').replace('::ffff:', '')))
-  );
-}
-
-function hostNameIn(host: string): string {
-  return host
-    .toLowerCase()
-    .replace(/:\d*$/, '')
-    .replace(/^\[|[\].]$/g, '');
-}
-
-function matches(pattern: string, name: string): boolean {
-  const allowed = pattern.toLowerCase().replace(/\.$/, '');
-  return allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) : allowed === name;
+  return origin !== undefined && (agent !== undefined || isOnLoopback(socket));
 }

@@ -60,6 +60,8 @@ export interface ClientListenerOptions {
   readonly refuse?: (request: IncomingMessage) => HttpError | null;
   /** Like `refuse`, for WebSocket upgrades. */
   readonly refuseUpgrade?: (request: IncomingMessage) => HttpError | null;
+  /** Like `refuse`, for the requests to `health`. */
+  readonly refuseAtHealth?: (request: IncomingMessage) => HttpError | null;
   /** Whether each connection ends after its response, so that clients move to other servers. Default: never. */
   readonly isDraining?: () => boolean;
   /** At this limit, a new connection is refused with `busy` unless an idle one can be evicted. */
@@ -269,7 +271,7 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
   await listenAt(server, { host, port });
   const { grpc = null } = options;
   if (options.health === undefined) return new ClientListener(server, acceptor, null, grpc);
-  const health = createHealthServer(options.fetch);
+  const health = createHealthServer(options.fetch, options.refuseAtHealth);
   try {
     await listenAt(health, options.health);
   } catch (error) {
