@@ -2,6 +2,8 @@ import { isGarbled, suggestionFor } from '@seaworthy/client/internal';
 import { Command, Option } from 'commander';
 import { z } from 'zod';
 
+import { redactedJson } from '../util/redact-url.ts';
+
 /** How an option is described to users. This is stored in the metadata of the option's schema. */
 export interface OptionFacts {
   readonly description: string;
@@ -94,7 +96,7 @@ export function readFlags(
   mistakes: Mistake[],
 ): Map<string, Given> {
   const { operands, unknown } = command.parseOptions([...argv]);
-  for (const word of operands) mistakes.push(`${JSON.stringify(word)}: expected a flag starting with --`);
+  for (const word of operands) mistakes.push(`${redactedJson(word)}: expected a flag starting with --`);
   const flags = unknown.filter((word) => word.startsWith('-') && word !== '--');
   const known = command.options.flatMap(({ long }) => long ?? []);
   for (const [flag = ''] of flags.map((word) => word.split('=')))
@@ -153,7 +155,8 @@ export function readFileText(
   try {
     parsed = JSON.parse(text);
   } catch (error) {
-    mistakes.push(`${file}: expected JSON: ${error instanceof Error ? error.message : String(error)}`);
+    // The parser quotes the text around the mistake, which may be a part of a password.
+    mistakes.push(`${file}: expected JSON: ${(error as Error).message.replace(/, (?:\.{3})?".*/s, '')}`);
     return given;
   }
   if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
@@ -180,9 +183,10 @@ export function check(name: string, schema: z.ZodType, given: Given, mistakes: M
   }
   const result = schema.safeParse(value);
   if (result.success) return result.data;
-  const expected = result.error.issues.map(({ message }) => message).join('; ');
-  // Mistakes end up in logs, which must not contain the password of a URL.
-  const got = JSON.stringify(value).replace(/:\/\/[^/]*@/g, '://…@');
+  // Mistakes end up in logs, which must not contain the secrets of a URL. The part that is blamed may be such a secret.
+  const got = redactedJson(value);
+  const issues = result.error.issues.map(({ message }) => message).join('; ');
+  const expected = got === JSON.stringify(value) ? issues : issues.replace(/ \(wrong: .*/s, '');
   mistakes.push(`${name}: expected ${expected}, got ${got} (${describeSource(source)})`);
   return undefined;
 }

@@ -28,6 +28,7 @@ import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { availableMemory } from '../../util/memory-limit.ts';
+import { redactedJson } from '../../util/redact-url.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf, hasCause, isRepairableDamage } from '../exit-codes.ts';
@@ -83,7 +84,7 @@ export async function run(argv: readonly string[]): Promise<number> {
     );
     return EXIT.configuration;
   }
-  if (argv.includes(print)) return say(`${JSON.stringify(result.effective, null, 2)}\n`);
+  if (argv.includes(print)) return say(`${redactedJson(result.effective, 2)}\n`);
   useLightResponses();
   return await new Daemon(result).run();
 }
