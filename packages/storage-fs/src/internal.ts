@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { NodeFileSystem } from './file-system/node-file-system.ts';
+export { makePrivate, PRIVATE_DIRECTORY, PRIVATE_FILE } from './file-system/node-modes.ts';
 export { describeInspection } from './inspect/describe-inspection.ts';
 export { inspectStorage } from './inspect/inspect-storage.ts';
 export type { Inspection } from './inspect/inspection.ts';

@@ -11,7 +11,7 @@ import {
 import { isNodeId, warningListener, type OptionNames, whyUnknownOption } from '@seaworthy/core/internal';
 
 import { DataDirectory } from './data-directory.ts';
-import { StorageError } from './errors.ts';
+import { attempt, StorageError } from './errors.ts';
 import type { DiskSpace, FileLock, FileSystem } from './file-system/file-system.ts';
 import { NodeFileSystem } from './file-system/node-file-system.ts';
 import { PatientFileSystem } from './file-system/patient-file-system.ts';
@@ -150,6 +150,9 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
   });
   const lock = await data.open();
   try {
+    // At every start, because an operator may have made the directory, and Kubernetes opens it to `fsGroup` at each mount.
+    for (const path of [data.path, data.log, data.snapshots])
+      await attempt('restrict the permissions of', path, async () => await given.makePrivate?.(path));
     const snapshotStore = new FileSnapshotStore({
       fileSystem,
       directory: data.snapshots,

@@ -90,4 +90,9 @@ export interface FileSystem {
    * Returns the space on the disk that holds `path`. The method is missing if the file system cannot report its space.
    */
   space?(path: string): Promise<DiskSpace>;
+  /**
+   * Takes all permissions from the group and from others, on a directory and on its direct entries. The method is missing
+   * if the file system has no permissions.
+   */
+  makePrivate?(directory: string): Promise<void>;
 }

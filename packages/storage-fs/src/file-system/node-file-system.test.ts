@@ -1,4 +1,15 @@
-import { constants, mkdtemp, readdir, readFile, readlink, rm, symlink, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  constants,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -21,6 +32,31 @@ afterEach(async () => {
 function open(options: Partial<StorageOptions> = {}): Promise<Storage> {
   return openStorage({ directory: join(top, 'a/b'), clusterId: 'harbour', nodeId: 'n1', ...options });
 }
+
+describe.skipIf(process.platform === 'win32')('the permissions of a data directory', () => {
+  const pathsIn = async (directory: string): Promise<string[]> =>
+    ['.', ...(await readdir(directory, { recursive: true }))].map((name) => join(directory, name));
+
+  async function openToOthers(paths: readonly string[]): Promise<string[]> {
+    const modes = await Promise.all(paths.map(async (path) => (await stat(path)).mode));
+    return paths.filter((_, at) => ((modes[at] ?? 0) & 0o077) !== 0);
+  }
+
+  it('only the owner has access to a new directory', async () => {
+    await (await open()).close();
+    expect(await openToOthers(await pathsIn(join(top, 'a')))).toEqual([]);
+  });
+
+  it('an existing directory becomes private, but the targets of its links do not', async () => {
+    await (await open()).close();
+    const [directory, outside] = [join(top, 'a/b'), join(top, 'outside')];
+    await writeFile(outside, '');
+    await symlink(outside, join(directory, 'link'));
+    for (const path of await pathsIn(directory)) await chmod(path, 0o775);
+    await (await open()).close();
+    expect(await openToOthers(await pathsIn(directory))).toEqual([join(directory, 'link')]);
+  });
+});
 
 describe('NodeFileSystem', () => {
   const fileSystem = new NodeFileSystem();

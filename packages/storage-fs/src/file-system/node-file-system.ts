@@ -13,6 +13,7 @@ import type {
 } from './file-system.ts';
 import { DescriptorReserve } from './node-descriptor-reserve.ts';
 import { lockFile } from './node-lock.ts';
+import { makePrivate, PRIVATE_DIRECTORY, PRIVATE_FILE } from './node-modes.ts';
 
 type Done<Value> = (error: NodeJS.ErrnoException | null, value: Value) => void;
 
@@ -78,7 +79,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   async makeDirectory(path: string): Promise<void> {
-    await call((done) => fs.mkdir(path, 0o750, (error) => done(error)));
+    await call((done) => fs.mkdir(path, PRIVATE_DIRECTORY, (error) => done(error)));
   }
 
   async rename(from: string, to: string): Promise<void> {
@@ -125,10 +126,17 @@ export class NodeFileSystem implements FileSystem {
     return { free: bavail * bsize, total: blocks * bsize };
   }
 
+  async makePrivate(directory: string): Promise<void> {
+    await makePrivate(directory);
+    // Links are not followed, because they may lead out of the directory.
+    for (const { name, kind } of await this.list(directory))
+      if (kind !== 'other') await makePrivate(`${directory}/${name}`);
+  }
+
   #open(path: string, flags: string | number): Promise<number> {
     return this.#reserve.helpOut(
-      () => call<number>((done) => fs.open(path, flags, 0o640, done)),
-      () => fs.openSync(path, flags, 0o640),
+      () => call<number>((done) => fs.open(path, flags, PRIVATE_FILE, done)),
+      () => fs.openSync(path, flags, PRIVATE_FILE),
     );
   }
 

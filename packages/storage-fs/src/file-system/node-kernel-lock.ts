@@ -3,6 +3,7 @@ import { constants, open, type FileHandle } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
 import { errno, isOutOfDescriptors } from '../errors.ts';
+import { PRIVATE_FILE } from './node-modes.ts';
 
 type Refusal = 'held' | 'unsupported';
 
@@ -81,7 +82,7 @@ async function openVerified(attempt: () => Promise<FileHandle | Refusal>): Promi
 
 async function tryOpen(path: string, flags: number): Promise<FileHandle | Refusal> {
   try {
-    return await open(path, constants.O_RDWR | constants.O_CREAT | flags, 0o640);
+    return await open(path, constants.O_RDWR | constants.O_CREAT | flags, PRIVATE_FILE);
   } catch (error) {
     if (errno(error) === 'EAGAIN' || errno(error) === 'EBUSY') return 'held';
     if (isOutOfDescriptors(error)) throw error;
@@ -90,7 +91,7 @@ async function tryOpen(path: string, flags: number): Promise<FileHandle | Refusa
 }
 
 async function openWithPerl(path: string): Promise<FileHandle | Refusal> {
-  const handle = await open(path, 'a+', 0o640);
+  const handle = await open(path, 'a+', PRIVATE_FILE);
   let outcome: 'taken' | Refusal | undefined;
   try {
     outcome = await flock(handle.fd, PERL);

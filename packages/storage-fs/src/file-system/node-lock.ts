@@ -7,6 +7,7 @@ import { LockHeldError, type FileLock } from './file-system.ts';
 import { flock, openLocked } from './node-kernel-lock.ts';
 import { isAnswered, openDoor, removeDoor } from './node-lock-door.ts';
 import { describeThisProcess, isAlive, parseOwner, whereIs, type Owner } from './node-process-owner.ts';
+import { PRIVATE_FILE } from './node-modes.ts';
 
 /*
  * Node has no file locks, and the usual substitutes fail in containers, which is where servers often run:
@@ -60,7 +61,7 @@ async function lockByGuard(path: string): Promise<FileLock> {
 
 async function lockByFlock(path: string): Promise<FileLock> {
   for (;;) {
-    const handle = await open(path, 'a+', 0o640);
+    const handle = await open(path, 'a+', PRIVATE_FILE);
     const outcome = await flock(handle.fd).catch(async (error: unknown) => {
       await handle.close();
       throw error;
@@ -189,7 +190,7 @@ async function claim(path: string, text: string, guard: string): Promise<void> {
 /** Uses a hard link, so that the file appears together with its contents. An empty file would look abandoned. */
 async function createOwned(path: string, text: string): Promise<boolean> {
   const draft = besides(path, 'new');
-  await writeFile(draft, text, { mode: 0o640 });
+  await writeFile(draft, text, { mode: PRIVATE_FILE });
   try {
     await link(draft, path);
     return true;

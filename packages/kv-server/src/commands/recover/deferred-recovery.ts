@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
 import { inspectSurvivor, type Survivor } from '@seaworthy/replica/internal';
-import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
+import { NodeFileSystem, PRIVATE_FILE } from '@seaworthy/storage-fs/internal';
 
 import { recoverBest } from './recover-best.ts';
 import { at, type Report } from './report.ts';
@@ -17,7 +17,7 @@ import { at, type Report } from './report.ts';
 const REQUEST = 'recover-at-next-start';
 
 export async function requestRecovery(survivor: Survivor): Promise<void> {
-  await writeFile(join(survivor.directory, REQUEST), stateOf(survivor), { flush: true });
+  await writeFile(join(survivor.directory, REQUEST), stateOf(survivor), { flush: true, mode: PRIVATE_FILE });
 }
 
 /** Cancels a requested recovery. Returns whether there was a request. */

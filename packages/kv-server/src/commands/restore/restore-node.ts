@@ -120,5 +120,6 @@ async function createNode(
   await move(readdirSync(unfinished).filter((entry) => entry !== 'identity'));
   await move(['identity']);
   await rm(unfinished, { recursive: true });
+  await fileSystem.makePrivate(resolve(directory));
   return successor;
 }

@@ -1,9 +1,9 @@
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 
+import { PRIVATE_FILE } from '@seaworthy/storage-fs/internal';
+
 import type { AuditRecord } from '../../service/auth/audit.ts';
 import { LogOutput } from './log-output.ts';
-
-const OWN = 0o600;
 
 /** The audit log: an append-only file with one JSON object per line. */
 export class AuditFile {
@@ -16,7 +16,7 @@ export class AuditFile {
    */
   constructor(path: string, onAgain: LogOutput['onAgain']) {
     this.#path = path;
-    this.#descriptor = openSync(path, 'a', OWN);
+    this.#descriptor = openSync(path, 'a', PRIVATE_FILE);
     this.#output = new LogOutput((bytes) => writeSync(this.#descriptor, bytes));
     this.#output.onAgain = onAgain;
   }
@@ -38,7 +38,7 @@ export class AuditFile {
 
   /** Reopens the path after log rotation. */
   reopen(): void {
-    const next = openSync(this.#path, 'a', OWN);
+    const next = openSync(this.#path, 'a', PRIVATE_FILE);
     closeSync(this.#descriptor);
     this.#descriptor = next;
   }

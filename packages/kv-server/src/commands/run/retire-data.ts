@@ -2,7 +2,7 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
 import type { ObsoleteData } from '@seaworthy/replica/internal';
-import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
+import { NodeFileSystem, PRIVATE_DIRECTORY } from '@seaworthy/storage-fs/internal';
 
 /** The storage treats a directory as empty even if it has entries with this prefix. */
 const RETIRED = 'retired-';
@@ -20,7 +20,7 @@ export async function retireData(
 ): Promise<string> {
   const ofCluster = `${RETIRED}${identity.slice(0, 8)}-`;
   const name = `${ofCluster}${member}`;
-  await mkdir(join(directory, `${name}${PARTIAL}`));
+  await mkdir(join(directory, `${name}${PARTIAL}`), PRIVATE_DIRECTORY);
   await finishRetirement(directory);
   if (reason === 'removed')
     for (const earlier of await readdir(directory))
