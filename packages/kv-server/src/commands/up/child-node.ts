@@ -3,6 +3,7 @@ import { closeSync, fstatSync, openSync } from 'node:fs';
 
 import type { Clock } from '@seaworthy/core';
 import { within } from '@seaworthy/replica/internal';
+import { PRIVATE_FILE } from '@seaworthy/storage-fs/internal';
 
 import type { ServerStatus } from '../../health/status.ts';
 import { readFrom } from './log-file.ts';
@@ -50,7 +51,7 @@ export class ChildNode {
     this.id = options.id;
     this.url = options.url;
     this.#options = options;
-    const log = openSync(options.logFile, 'a');
+    const log = openSync(options.logFile, 'a', PRIVATE_FILE);
     this.logStart = fstatSync(log).size;
     // Detached, so that Ctrl-C reaches only this process, which then stops the nodes gracefully. The IPC
     // channel lets the node notice when this process dies.

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 
 import type { Clock } from '@seaworthy/core';
 import { within } from '@seaworthy/replica/internal';
+import { PRIVATE_FILE } from '@seaworthy/storage-fs/internal';
 
 import { ChildNode } from './child-node.ts';
 import { requestMemberChange, MemberChangeError } from './members-client.ts';
@@ -68,7 +69,9 @@ export class LocalCluster {
 
   /** Saves the topology for the next `up`. Call it only after the cluster has bootstrapped. */
   remember(): void {
-    writeFileSync(join(this.#options.directory, 'cluster.json'), formatTopology(this.#topology));
+    writeFileSync(join(this.#options.directory, 'cluster.json'), formatTopology(this.#topology), {
+      mode: PRIVATE_FILE,
+    });
   }
 
   /** Fetches the state of every node. */

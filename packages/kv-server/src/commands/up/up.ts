@@ -10,6 +10,7 @@ import { assertServerDirectory } from '../../server/directory-kind.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { parseTopology, planFor, type Plan } from './topology.ts';
+import { protectDirectory, secretFileIn } from './up-directory.ts';
 import { readUpOptions, upHelp, type UpOptions } from './up-options.ts';
 
 /** `seaworthy-server up`: a local cluster of processes, shown live. Resolves with an exit code. */
@@ -27,6 +28,7 @@ export async function up(argv: readonly string[]): Promise<number> {
     directory = prepareDirectory(options);
     await assertNoOtherProgram(directory);
     plan = planIn(directory, options);
+    if (plan.ok) await protectDirectory(directory);
   } catch (error) {
     if (error instanceof EncodingError) return refuse([error.message], EXIT.configuration);
     const exitCode = error instanceof StorageError ? exitCodeOf(error) : EXIT.directory;
@@ -35,7 +37,7 @@ export async function up(argv: readonly string[]): Promise<number> {
   if (!plan.ok) return refuse([plan.why], EXIT.configuration);
   try {
     const program = [...process.execArgv, process.argv[1] ?? ''];
-    const { nodeFlags } = options;
+    const nodeFlags = [...options.nodeFlags, '--secret-file', secretFileIn(directory)];
     return await new LiveCluster({ ...plan, directory, program, nodeFlags, clock: systemClock }).run();
   } finally {
     if (options.ephemeral) rmSync(directory, { recursive: true, force: true });
