@@ -3,6 +3,8 @@
 // npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
 //   [--value-bytes 64,4096: the scenario "saturate" runs once for each size]
 //   [--node 24,20] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario "clients"
+//   [--seed 1] [--trials 10] [--step-seconds 10]: for the scenario "search", which uses the first version of --node, and
+//   nodes of 256 and 512 MiB in turn unless --mebibytes is given
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
@@ -19,6 +21,7 @@ import { nodeOf } from './memory/clients/server.mjs';
 import { Containers } from './memory/containers.mjs';
 import { lists } from './memory/lists.mjs';
 import { saturate } from './memory/saturate.mjs';
+import { runTrial } from './memory/search/search.ts';
 
 const BUNDLE = fileURLToPath(
   new URL('../../packages/kv-server/bundle/seaworthy-server.mjs', import.meta.url),
@@ -26,19 +29,21 @@ const BUNDLE = fileURLToPath(
 const { values: options } = parseArgs({
   options: {
     only: { type: 'string', multiple: true },
-    mebibytes: { type: 'string', default: '512' },
+    mebibytes: { type: 'string' },
     'value-bytes': { type: 'string', default: '64,4096,65536,262144,524288,1048576' },
     node: { type: 'string', default: '24,20' },
     tls: { type: 'string', default: 'on,off' },
     steps: { type: 'string', default: '' },
     seed: { type: 'string', default: '1' },
+    trials: { type: 'string', default: '10' },
+    'step-seconds': { type: 'string', default: '10' },
     port: { type: 'string' },
     // The bundle of an earlier release. If it is given, that release writes the oversized store.
     old: { type: 'string' },
   },
 });
 const IMAGE = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
-const MEBIBYTES = Number(options.mebibytes);
+const MEBIBYTES = Number(options.mebibytes ?? 512);
 const VALUE_SIZES = options['value-bytes'].split(',').map((text) => positive('--value-bytes', text));
 
 /**
@@ -234,6 +239,13 @@ const SCENARIOS = {
     variants: options.node.split(',').flatMap((node) => options.tls.split(',').map((tls) => ({ node, tls }))),
     play: playClients,
   },
+  search: {
+    variants: Array.from(
+      { length: positive('--trials', options.trials) },
+      (_, at) => positive('--seed', options.seed) + at,
+    ),
+    play: playTrial,
+  },
 };
 
 async function play(name, { first, run, nodes = NODES.length }, variant, directory) {
@@ -281,6 +293,22 @@ async function playClients(name, _, { node, tls }, directory) {
     process.exitCode = 1;
     console.error(`${title} failed`, error);
   });
+}
+
+async function playTrial(name, _, seed, directory) {
+  const mebibytes = Number(options.mebibytes ?? (seed % 2 === 0 ? 256 : 512));
+  const title = `${name} with seed ${seed} on ${mebibytes} MiB`;
+  const stepMs = 1000 * positive('--step-seconds', options['step-seconds']);
+  const node = nodeOf(options.node.split(',')[0]);
+  const say = (text) => console.log(`  ${text}`);
+  console.log(title);
+  await runTrial({ image: IMAGE, bundle: BUNDLE, node, mebibytes, directory, seed, stepMs, say }).then(
+    () => console.log(`${title} passed`),
+    (error) => {
+      process.exitCode = 1;
+      console.error(`${title} failed`, error);
+    },
+  );
 }
 
 for (const name of options.only ?? Object.keys(SCENARIOS)) {

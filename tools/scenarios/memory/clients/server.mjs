@@ -18,9 +18,11 @@ export function nodeOf(major) {
  * on behalf of clients that have stopped reading.
  */
 export class LimitedServer {
+  /** @type {{ port: number, linesPort: number, healthPort: number, tls?: { ca: string } }} */
+  address;
   #id;
 
-  static async start({ image, bundle, mebibytes, node, isEncrypted, directory }) {
+  static async start({ image, bundle, mebibytes, node, isEncrypted, directory, flags }) {
     const server = new LimitedServer();
     const [port, linesPort, healthPort, peerPort] = await freePorts(4);
     const certificates = join(directory, 'certs', 'n1');
@@ -51,11 +53,26 @@ export class LimitedServer {
       ],
       ...['--listen-clients', `127.0.0.1:${port}`, '--listen-lines', `127.0.0.1:${linesPort}`],
       ...['--listen-health', `127.0.0.1:${healthPort}`, ...(isEncrypted ? ['--tls-dir', certificates] : [])],
+      ...(flags ?? []),
     );
     process.once('exit', server.remove);
-    const isReady = async () => (await fetch(`http://127.0.0.1:${healthPort}/readyz`)).ok || undefined;
-    await until('the server to be ready', isReady, { retryOnError: true, timeoutMs: 60_000 });
+    await server.#untilReady();
     return server;
+  }
+
+  /** Kills the server, and starts it on the same data. */
+  async restart() {
+    await docker('restart', '-t', '0', this.#id);
+    await this.#untilReady();
+  }
+
+  #untilReady() {
+    const check = () =>
+      fetch(`http://127.0.0.1:${this.address.healthPort}/readyz`).then(
+        ({ ok }) => ok || undefined,
+        () => this.peakBytes().then(() => undefined),
+      );
+    return until('the server to be ready', check, { timeoutMs: 180_000 });
   }
 
   metric = async (name) => {
@@ -70,7 +87,9 @@ export class LimitedServer {
     const [, pid, end] = /(\d+) (.*)/.exec(await docker('inspect', '-f', format, this.#id));
     assert.notEqual(pid, '0', `the server has ended: ${end}`);
     const status = await docker('exec', this.#id, 'cat', '/proc/1/status');
-    return Number(/VmHWM:\s+(\d+) kB/.exec(status)[1]) * 1024;
+    const kibibytes = /VmHWM:\s+(\d+) kB/.exec(status)?.[1];
+    assert.ok(kibibytes !== undefined, 'the server has just ended');
+    return Number(kibibytes) * 1024;
   }
 
   remove = () => {
