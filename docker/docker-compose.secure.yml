@@ -1,4 +1,4 @@
-# Adds TLS, a secret between the nodes and the user root to docker-compose.yml. From the root of the repository:
+# Adds TLS and the user root to docker-compose.yml. From the root of the repository:
 #
 #   export COMPOSE_FILE=docker/docker-compose.yml:docker/docker-compose.secure.yml
 #   docker compose up -d --build
@@ -10,18 +10,16 @@
 x-node: &node
   environment:
     SEAWORTHY_INSECURE: 'false'
-    SEAWORTHY_SECRET_FILE: /secrets/secret
     SEAWORTHY_ROOT_PASSWORD_FILE: /secrets/root-password
-    SEAWORTHY_STRICT_ACCESS: 'true'
     SEAWORTHY_TLS_DIR: /tls
   depends_on:
     setup: { condition: service_completed_successfully }
 
 services:
-  # Makes the secrets once, and renews the certificates whenever it runs. They are in volumes because the nodes' user
+  # Makes the password once, and renews the certificates whenever it runs. They are in volumes because the nodes' user
   # could not read private files of yours. Only this service sees the key of the authority.
   setup:
-    # A tag of its own, since it is built at the same time as that of n1.
+    # A tag of its own, since it is built at the same time as that of the nodes.
     image: seaworthy-server:setup
     pull_policy: never
     build:
@@ -52,14 +50,12 @@ services:
         seaworthy-server certs /certs n1 n2 n3
         cp /certs/ca.crt /client/
         umask 077
-        for file in /secrets/secret /secrets/root-password; do
-          [ -s $$file ] || head -c 24 /dev/urandom | base64 >$$file
-        done
-        chown 10001:10001 /certs/n?/* /secrets/*
+        [ -s /secrets/root-password ] || head -c 24 /dev/urandom | base64 >/secrets/root-password
+        chown 10001:10001 /certs/n?/* /secrets/root-password
 
-  n1: { <<: *node, volumes: ['n1-tls:/tls:ro', 'secrets:/secrets:ro'] }
-  n2: { <<: *node, volumes: ['n2-tls:/tls:ro', 'secrets:/secrets:ro'] }
-  n3: { <<: *node, volumes: ['n3-tls:/tls:ro', 'secrets:/secrets:ro'] }
+  n1: { <<: *node, volumes: ['n1-tls:/tls:ro'] }
+  n2: { <<: *node, volumes: ['n2-tls:/tls:ro'] }
+  n3: { <<: *node, volumes: ['n3-tls:/tls:ro'] }
 
   client:
     environment:
@@ -74,4 +70,3 @@ volumes:
   n2-tls:
   n3-tls:
   client-tls:
-  secrets:

@@ -29,15 +29,42 @@ x-node: &node
   stop_grace_period: 10s
   environment:
     SEAWORTHY_CLUSTER: &cluster n1=n1:7500,n2=n2:7500,n3=n3:7500
-    # There is no secret between these nodes: the peer network is internal, and the client ports are published on loopback only.
+    SEAWORTHY_SECRET_FILE: /secrets/secret
+    # Clients need no login, because their ports are published on loopback only. The nodes cannot see that, so the list of
+    # hosts makes them refuse the public host names under which a web page could reach those ports.
     SEAWORTHY_INSECURE: 'true'
+    SEAWORTHY_ALLOWED_HOSTS: localhost
+  depends_on:
+    secret: { condition: service_completed_successfully }
   networks: [peers, clients]
 
-# A node's id is its host name. n1 builds the image for all three: the containerd image store refuses concurrent builds of one tag.
 services:
-  n1: { <<: *node, hostname: n1, volumes: ['n1:/data'], ports: ['127.0.0.1:7400:7400'], build: *build }
-  n2: { <<: *node, hostname: n2, volumes: ['n2:/data'], ports: ['127.0.0.1:7401:7400'] }
-  n3: { <<: *node, hostname: n3, volumes: ['n3:/data'], ports: ['127.0.0.1:7402:7400'] }
+  # Generates the secret with which the nodes authenticate each other, once. It also builds the image for them: the
+  # containerd image store refuses concurrent builds of one tag.
+  secret:
+    <<: *image
+    build: *build
+    user: '0:0'
+    cap_add: [CHOWN]
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        umask 077
+        [ -s /secrets/secret ] || head -c 24 /dev/urandom | base64 >/secrets/secret
+        chown 10001:10001 /secrets/secret
+    healthcheck: { disable: true }
+    tmpfs: [/data]
+    network_mode: none
+    volumes: ['secrets:/secrets']
+
+  # A node's id is its host name.
+  n1:
+    { <<: *node, hostname: n1, volumes: ['n1:/data', 'secrets:/secrets:ro'], ports: ['127.0.0.1:7400:7400'] }
+  n2:
+    { <<: *node, hostname: n2, volumes: ['n2:/data', 'secrets:/secrets:ro'], ports: ['127.0.0.1:7401:7400'] }
+  n3:
+    { <<: *node, hostname: n3, volumes: ['n3:/data', 'secrets:/secrets:ro'], ports: ['127.0.0.1:7402:7400'] }
 
   # The command seaworthy: `docker-compose run --rm client status`.
   client:
@@ -79,3 +106,4 @@ volumes:
   n1:
   n2:
   n3:
+  secrets:

@@ -35,6 +35,8 @@ await_healthy
 
 seaworthy status
 seaworthy put greeting hello
+# What a browser sends once a web page has pointed its host name at loopback.
+[ "$(curl -s -o /dev/null -w '%{http_code}' -H 'Host: page.example.com' http://127.0.0.1:7400/v1/kv)" = 403 ]
 # From outside of the containers' network, through one address. The exit code of doctor also depends on this machine's disk.
 one=(--endpoints 127.0.0.1:7400 --timeout 30s)
 findings=$(seaworthy "${one[@]}" doctor || true)
@@ -54,6 +56,11 @@ for node in n1 n2 n3; do
   done
 done
 echo 'every container was killed once; nothing was lost'
+
+echo 'a long password' | seaworthy user set admin --role root
+seaworthy access on
+[ "$(SEAWORTHY_PASSWORD='a long password' seaworthy --user admin get greeting)" = hello ]
+echo 'access control was turned on'
 
 # The backup's file is private, and its user is not that of the image.
 compose down -v -t 1

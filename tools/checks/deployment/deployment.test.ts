@@ -35,6 +35,18 @@ it('`docker compose up` builds each tag once, and gives each node a port of its 
   );
 });
 
+it('the nodes of the compose file share a secret, and check the host name of every request', () => {
+  const { services } = parse(readFileSync(path('docker/docker-compose.yml'), 'utf8'), { merge: true }) as {
+    services: Record<string, object>;
+  };
+  for (const name of ['n1', 'n2', 'n3'])
+    expect(services[name]).toMatchObject({
+      environment: { SEAWORTHY_SECRET_FILE: '/secrets/secret', SEAWORTHY_ALLOWED_HOSTS: 'localhost' },
+      volumes: [`${name}:/data`, 'secrets:/secrets:ro'],
+      depends_on: { secret: { condition: 'service_completed_successfully' } },
+    });
+});
+
 it('the image and the chart have the version of the packages', () => {
   const read = (name: string): string => readFileSync(path(name), 'utf8');
   const { version } = JSON.parse(read('package.json')) as { version: string };
