@@ -1,11 +1,12 @@
 # A cluster of three nodes, with a volume each. First set `image` to where you have pushed the image.
-# The cluster needs a secret that the nodes share:
+# The cluster needs a secret that the nodes share, and a password for the user root, with which clients log in:
 #
 #   kubectl create secret generic seaworthy-peers --from-literal=secret="$(openssl rand -hex 32)"
+#   kubectl create secret generic seaworthy-root --from-literal=password="$(openssl rand -hex 16)"
 #   kubectl apply -f docker/kubernetes.yaml
 #
 # To scale, change `replicas`; to upgrade, `image`. See docs/operating/kubernetes.md.
-# For TLS, a root user and backups, use the chart: docs/operating/kubernetes.md.
+# For TLS and backups, use the chart: docs/operating/kubernetes.md.
 #
 # Rendered from docker/chart by `npm run generate`.
 # A drain of machines waits until the last node that was moved is back.
@@ -156,9 +157,13 @@ spec:
             # The quota follows from this.
             - name: SEAWORTHY_MEMORY_BYTES
               valueFrom: { resourceFieldRef: { resource: limits.memory, divisor: '1' } }
+            - { name: SEAWORTHY_ROOT_PASSWORD_FILE, value: /root-password/password }
             # For `kubectl exec POD -- seaworthy`.
             - name: SEAWORTHY_ENDPOINTS
               value: http://$(POD_NAME).seaworthy-peers.$(POD_NAMESPACE).svc:7400
+            - { name: SEAWORTHY_USER, value: root }
+            - name: SEAWORTHY_PASSWORD
+              valueFrom: { secretKeyRef: { name: "seaworthy-root", key: password } }
           ports:
             - { name: clients, containerPort: 7400 }
             - { name: peers, containerPort: 7500 }
@@ -191,11 +196,14 @@ spec:
             - { name: data, mountPath: /data }
             - { name: secret, mountPath: /secret, readOnly: true }
             - { name: tmp, mountPath: /tmp }
+            - { name: root-password, mountPath: /root-password, readOnly: true }
       volumes:
         - name: secret
           secret: { secretName: "seaworthy-peers", defaultMode: 0440 }
         - name: tmp
           emptyDir: {}
+        - name: root-password
+          secret: { secretName: "seaworthy-root", defaultMode: 0440 }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

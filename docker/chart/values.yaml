@@ -61,7 +61,8 @@ tls:
 
 auth:
   # Creates the user `root` and turns access control on, unless the cluster has users.
-  enabled: false
+  # To do without it, also set tls.requireClientCert, or options.insecure if every pod may read and change all data.
+  enabled: true
   # A Secret with the key `password`, of at least 8 characters. Default: one is generated, and kept.
   existingSecret: ''
 

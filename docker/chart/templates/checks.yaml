@@ -12,6 +12,11 @@
 {{- if and .Values.auth.existingSecret (not .Values.auth.enabled) -}}
 {{- fail "auth.existingSecret requires auth.enabled" -}}
 {{- end -}}
+{{- /* The server would refuse this too, but only after Kubernetes has stopped a pod for it. */ -}}
+{{- $isInsecure := eq (get .Values.options "insecure" | toString) "true" -}}
+{{- if not (or .Values.auth.enabled (and $tls.requireClientCert (not $tls.optional)) $isInsecure) -}}
+{{- fail "without access control, every pod can read and change all data. Set auth.enabled=true, after which clients must log in, or options.insecure=true if the network is trusted" -}}
+{{- end -}}
 {{- $restore := .Values.restore -}}
 {{- if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
 {{- fail "a restore requires both restore.volume and restore.file" -}}

@@ -89,7 +89,6 @@ spec:
             {{- end }}
             {{- if .Values.auth.enabled }}
             - { name: SEAWORTHY_ROOT_PASSWORD_FILE, value: /root-password/password }
-            - { name: SEAWORTHY_STRICT_ACCESS, value: "true" }
             {{- end }}
             {{- with .Values.restore.file }}
             {{- /* Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}

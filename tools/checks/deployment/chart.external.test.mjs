@@ -34,10 +34,11 @@ const variablesOf = ({ spec }) =>
     spec.template.spec.containers[0].env.map(({ name, value, valueFrom }) => [name, valueFrom ?? value]),
   );
 
+const CLIENT_CERTIFICATES = { enabled: true, existingSecret: 'mine', requireClientCert: true };
+
 const EVERYTHING = {
   followReplicas: false,
   tls: { enabled: true, certManager: { issuerRef: { name: 'ca' } } },
-  auth: { enabled: true },
   backup: { enabled: true, keySecret: 'key' },
   restore: {
     volume: { persistentVolumeClaim: { claimName: 'old' } },
@@ -59,6 +60,14 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
   ])('gives the image %j the pull policy %s', async (image, policy) => {
     const { StatefulSet: set } = await render({ image });
     expect(set.spec.template.spec.containers[0].imagePullPolicy).toBe(policy);
+  });
+
+  it.each([
+    [{}, '/root-password/password'],
+    [{ auth: { enabled: false }, options: { insecure: true } }, undefined],
+    [{ auth: { enabled: false }, tls: CLIENT_CERTIFICATES }, undefined],
+  ])('with %j, the file with the password of root is %s', async (values, file) => {
+    expect(variablesOf((await render(values)).StatefulSet).SEAWORTHY_ROOT_PASSWORD_FILE).toBe(file);
   });
 
   it('renders valid objects with all features enabled', async () => {
@@ -198,7 +207,10 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     [{ backup: { schedule: 'hourly' } }, 'schedule'],
     [{ tls: { enabled: true } }, 'tls.existingSecret'],
     [{ tls: { existingSecret: 'mine' } }, 'tls.enabled'],
-    [{ auth: { existingSecret: 'mine' } }, 'auth.enabled'],
+    [{ auth: { enabled: false, existingSecret: 'mine' } }, 'auth.existingSecret requires auth.enabled'],
+    [{ auth: { enabled: false } }, 'options.insecure=true'],
+    [{ auth: { enabled: false }, options: { insecure: false } }, 'options.insecure=true'],
+    [{ auth: { enabled: false }, tls: { ...CLIENT_CERTIFICATES, optional: true } }, 'options.insecure=true'],
     [{ restore: { file: 'a.db' } }, 'restore.volume'],
     [{ restore: { volume: { emptyDir: {} }, file: '../data/a.db' } }, 'file'],
     [{ fullnameOverride: 'Shop' }, 'fullnameOverride'],

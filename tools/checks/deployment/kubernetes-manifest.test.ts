@@ -62,7 +62,10 @@ it('a server accepts the options that the Kubernetes manifests set', () => {
   const env = Object.fromEntries(
     variables.map(({ name, value = 'seaworthy-0', valueFrom }) => {
       if (valueFrom?.resourceFieldRef) return [name, String(2 ** 31)];
-      return [name, value.replaceAll(/\$\(\w+\)/g, 'seaworthy-0').replace('/secret/secret', secret)];
+      return [
+        name,
+        value.replaceAll(/\$\(\w+\)/g, 'seaworthy-0').replace(/^\/(?:secret|root-password)\/.*/, secret),
+      ];
     }),
   );
   const cli = path('packages/kv-server/dist/cli.js');
@@ -74,6 +77,7 @@ it('a server accepts the options that the Kubernetes manifests set', () => {
   expect([status, stderr]).toEqual([0, '']);
   expect(JSON.parse(stdout)).toMatchObject({
     'node-id': { value: 'seaworthy-0' },
+    'root-password-file': { value: secret },
     'stateful-set': { value: 'seaworthy' },
   });
 });

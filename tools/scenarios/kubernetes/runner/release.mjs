@@ -119,22 +119,19 @@ export class Release {
   }
 
   /**
-   * Options for the client library: the address of the Service, and the CA certificate and root's password if the pods
-   * have them.
+   * Options for the client library: the address of the Service, root's password, and the CA certificate if the pods
+   * have one.
    */
   async clientOptions() {
     const { volumes } = (await this.#statefulSet()).spec.template.spec;
-    const read = async (volume, key) => {
-      const name = volumes.find((each) => each.name === volume)?.secret.secretName;
-      if (name === undefined) return undefined;
-      return atob((await api('GET', `${this.path('secrets')}/${name}`)).data[key]);
-    };
-    const ca = await read('tls', 'ca.crt');
-    const password = await read('root-password', 'password');
+    const read = async (name, key) => atob((await api('GET', `${this.path('secrets')}/${name}`)).data[key]);
+    const tls = volumes.find(({ name }) => name === 'tls');
+    const ca = tls === undefined ? undefined : await read(tls.secret.secretName, 'ca.crt');
     return {
       endpoints: `${ca === undefined ? 'http' : 'https'}://${NAME}.${this.namespace}.svc:7400`,
       ...(ca === undefined ? {} : { tls: { ca } }),
-      ...(password === undefined ? {} : { user: 'root', password }),
+      user: 'root',
+      password: await read(`${NAME}-root`, 'password'),
     };
   }
 

@@ -52,7 +52,7 @@ export const rootUser = {
   },
 };
 
-/** With TLS and a root user. */
+/** With TLS. */
 export const backupAndRestore = {
   name: 'backup-and-restore',
   promises: ['available'],
@@ -73,7 +73,6 @@ export const backupAndRestore = {
       kubectl delete pvc data-seaworthy-{0,1,2}`);
     await provideVolumes();
     await release.install({
-      auth: { enabled: true },
       tls: { enabled: true, existingSecret: 'seaworthy-tls' },
       restore: { volume: { persistentVolumeClaim: { claimName: 'seaworthy-backup' } }, file },
     });

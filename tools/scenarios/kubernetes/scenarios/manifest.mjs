@@ -1,9 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 
-function createSecret(release) {
-  const literal = `--from-literal=secret=${randomBytes(32).toString('hex')}`;
-  return release.kubectl('create', 'secret', 'generic', 'seaworthy-peers', literal);
+async function createSecrets(release) {
+  for (const [name, key] of Object.entries({ 'seaworthy-peers': 'secret', 'seaworthy-root': 'password' })) {
+    const literal = `--from-literal=${key}=${randomBytes(32).toString('hex')}`;
+    await release.kubectl('create', 'secret', 'generic', name, literal);
+  }
 }
 
 async function applyManifest(release) {
@@ -15,7 +17,7 @@ export const manifest = {
   name: 'manifest',
   promises: ['available', 'noFailedRequest'],
   async run(release) {
-    await createSecret(release);
+    await createSecrets(release);
     await applyManifest(release);
     await release.startWriter();
     await release.kubectl('rollout', 'restart', 'statefulset/seaworthy');
@@ -25,7 +27,7 @@ export const manifest = {
 
 /**
  * The pods of the released manifest stop without a delay when they are replaced, so requests of plain HTTP clients may
- * fail.
+ * fail. The clients have the password of root before the new manifest turns access control on.
  */
 export const releasedManifest = {
   name: 'released-manifest',
@@ -33,11 +35,12 @@ export const releasedManifest = {
   async run(release) {
     const { repository, released } = release.images;
     const text = await readFile('released-manifest.yaml', 'utf8');
-    await createSecret(release);
+    await createSecrets(release);
     await release.run(
       'kubectl',
       ['apply', '-f', '-'],
-      text.replace(/image: .*/, `image: ${repository}:${released}`),
+      // Without `--from`, the image is the current one, which opens its client port only on request.
+      text.replace(/image: .*/, `image: ${repository}:${released}\n          args: [--insecure]`),
     );
     await release.untilHealthy();
     await release.startWriter();
