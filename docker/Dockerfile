@@ -37,6 +37,7 @@ LABEL org.opencontainers.image.title="seaworthy-server" \
 RUN mkdir -p /data /opt/seaworthy && chown 10001:10001 /data
 COPY --from=bundle /image/opt/ /opt/seaworthy/
 COPY --from=bundle /image/bin/ /usr/local/bin/
+# The server refuses to open these ports until its options protect them, or say --insecure.
 # /dev/shm can be written to even where the root file system cannot. [::] takes IPv4 too, also on a kernel without IPv6.
 ENV NODE_ENV=production \
     SEAWORTHY_DATA_DIR=/data \

@@ -21,6 +21,7 @@ import { ContainerCluster, docker, NODES, offlineBaseImage, PEERS } from './cont
 const SERVER = fileURLToPath(new URL('../../packages/kv-server/dist/cli.js', import.meta.url));
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const WRITERS = 4;
+const ROOT_PASSWORD = 'the password of root';
 const PASSWORD = randomBytes(12).toString('hex');
 
 // Refuses any argument.
@@ -76,6 +77,7 @@ class Cluster extends ContainerCluster {
     const variables = {
       SEAWORTHY_CLUSTER: PEERS,
       SEAWORTHY_TLS_DIR: '/tls',
+      SEAWORTHY_ROOT_PASSWORD_FILE: '/root-password',
       SEAWORTHY_ADVERTISE_CLIENTS: `https://${this.endpointOf(node)}`,
     };
     const environment = Object.entries(variables).flatMap((pair) => ['-e', pair.join('=')]);
@@ -83,6 +85,8 @@ class Cluster extends ContainerCluster {
       '--init',
       '-v',
       `${this.#directory}/tls/${node}:/tls:ro`,
+      '-v',
+      `${this.#directory}/root-password:/root-password:ro`,
       ...environment,
       this.#image,
     ]);
@@ -121,6 +125,9 @@ await inDirectory(undefined, async (directory) => {
   const image = await buildImage();
   await makeCertificates(directory, ...NODES, '--client', 'admin');
   const ca = await readFile(join(directory, 'tls/ca.crt'), 'utf8');
+  await writeFile(join(directory, 'root-password'), ROOT_PASSWORD);
+  // The user in the container must be able to read it.
+  await chmod(join(directory, 'root-password'), 0o644);
   const ports = await freePorts(NODES.length);
   const cluster = new Cluster(directory, image, ports);
   const clients = [];
@@ -135,11 +142,10 @@ await inDirectory(undefined, async (directory) => {
     await Promise.all(NODES.map((node) => cluster.untilReady(node)));
     const read = (name) => readFile(join(directory, 'tls/admin', name), 'utf8');
     const admin = open({ tls: { ca, cert: await read('tls.crt'), key: await read('tls.key') } });
+    await open({ user: 'root', password: ROOT_PASSWORD }).access.setUser('admin', { roles: ['root'] });
     const { access } = admin;
-    await access.setUser('admin', { roles: ['root'] });
     await access.setRole('logs', [{ prefix: 'log ', access: 'readwrite' }]);
     await access.setUser('app', { roles: ['logs'], password: PASSWORD });
-    await access.enable();
     say('three containers with TLS, access control is on');
 
     const { token } = await access.createToken('app');
