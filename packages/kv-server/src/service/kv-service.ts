@@ -253,7 +253,12 @@ export class KvService {
     const credit = client?.credit;
     if (credit !== undefined)
       respond = this.bulkThrottle.follow(credit, this.#request, encoded.length, isLightClient, respond);
-    if (this.#levelGate.isOpenFor(op)) return this.#dispatch(op, encoded, respond, context);
+    if (this.#levelGate.isOpenFor(op)) this.#dispatch(op, encoded, respond, context);
+    else this.#awaitLevel(op, encoded, respond, context);
+  }
+
+  /** A method of its own, because a closure in {@link execute} would cost every request an allocation. */
+  #awaitLevel(op: Operation, encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
     this.#levelGate.passCommand(op, this.#whyNoWrites(context.forwardWrites ?? false), respond, () => {
       this.#request.read(encoded);
       this.#dispatch(op, encoded, respond, context);
