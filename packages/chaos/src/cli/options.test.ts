@@ -11,8 +11,9 @@ describe('settings', () => {
     );
   });
 
-  it('are refused if they were renamed, and the error gives the new name', () => {
-    expect(() => readSettings({ door: 'etcd' }, 'a file')).toThrow('"door" (it was renamed to "api")');
+  it('take door for api, unless the two disagree', () => {
+    expect(readSettings({ door: 'etcd' }, 'a file')).toEqual({ api: 'etcd' });
+    expect(() => readSettings({ door: 'etcd', api: 'own' }, 'a file')).toThrow('give only one of them');
   });
 
   it('are refused if they are unknown, and the error names the nearest known setting', () => {

@@ -87,20 +87,26 @@ const fields = {
   plan: file,
 };
 
-const schema = z.strictObject(fields).partial();
+const schema = z.strictObject({ ...fields, door: fields.api }).partial();
 
-export type RunSettings = z.infer<typeof schema>;
+export type RunSettings = Omit<z.infer<typeof schema>, 'door'>;
 
 /** Validates settings and reports all errors at once. `source` names their origin in the message. */
 export function readSettings(given: unknown, source: string): RunSettings {
   const parsed = schema.safeParse(given);
-  if (parsed.success) return parsed.data;
+  if (parsed.success) {
+    const { door, ...settings } = parsed.data;
+    if (door === undefined) return settings;
+    if ((settings.api ?? door) === door) return { ...settings, api: door };
+    throw new ChaosError(
+      'bad_arguments',
+      `${source}: door is another name for api, so give only one of them`,
+    );
+  }
   const lines = parsed.error.issues.map(({ path, message, code, ...issue }) => {
     if (code === 'unrecognized_keys' && 'keys' in issue) {
       const known = Object.keys(fields);
-      const unknown = issue.keys
-        .map((key) => describeUnknown('setting', key, known, { door: 'api' }))
-        .join(', ');
+      const unknown = issue.keys.map((key) => describeUnknown('setting', key, known)).join(', ');
       return `${unknown}; the known settings are ${known.join(', ')}`;
     }
     return path.length === 0 ? message : `${nameOf(String(path[0]), source)}: ${message}`;

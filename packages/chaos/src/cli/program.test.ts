@@ -95,7 +95,7 @@ describe('bad arguments', () => {
     [['run', '--operators', '--nemesis', 'kill,member-add'], /cannot be combined with membership faults/],
     [['run', '--operators', '--system', 'naive'], /--operators: works with the system seaworthy/],
     [['run', '--api', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
-    [['run', '--door', 'etcd'], /"door" \(it was renamed to "api"\)/],
+    [['run', '--door', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [['run', '--api', 'etcd', '--system', 'naive'], /--api etcd: works with the system seaworthy/],
     [
       ['run', '--workload', 'bank', '--isolation', 'si'],

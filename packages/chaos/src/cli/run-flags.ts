@@ -1,4 +1,4 @@
-import { Option, type Command } from 'commander';
+import type { Command } from 'commander';
 
 import { ENVIRONMENT_CHOICES } from '../runner/environment/choose-environment.ts';
 import { RULES } from '../runner/history/run-notes.ts';
@@ -97,7 +97,7 @@ export function addRun(program: Command): Command {
   return addSeriesFlags(command)
     .optionsGroup('Only for Seaworthy:')
     .option('--api <name>', `API that the clients use: ${API_NAMES.join(', ')} (default: own)`)
-    .addOption(new Option('--door <name>').hideHelp())
+    .option('--door <name>', 'another name for --api')
     .option('--sync <when>', "the servers' --sync: group, each, none")
     .option('--server <file>', 'server program to test (with --env local)')
     .option('--image <name>', 'image to test (with --env docker)')
