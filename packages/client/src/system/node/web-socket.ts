@@ -92,12 +92,16 @@ function connect(
   };
 }
 
-/** A node answers 404 to a handshake from which a proxy has removed the header `Upgrade`, as nginx does by default. */
+/** What to do about the HTTP status with which a node has refused a handshake. */
+const ADVICE: Readonly<Record<string, string>> = {
+  403: 'if the node refuses this host name, add the name to its --allowed-hosts',
+  // A proxy has removed the header `Upgrade`, as nginx does by default.
+  404: 'if this is a proxy, configure it to forward WebSocket upgrades',
+};
+
 function explain(cause: Error): Error {
-  if (!cause.message.endsWith('response: 404')) return cause;
-  return new Error(`${cause.message}; if this is a proxy, configure it to forward WebSocket upgrades`, {
-    cause,
-  });
+  const advice = ADVICE[/response: (\d+)$/.exec(cause.message)?.[1] ?? ''];
+  return advice === undefined ? cause : new Error(`${cause.message}; ${advice}`, { cause });
 }
 
 /**
