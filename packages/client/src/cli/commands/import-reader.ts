@@ -5,7 +5,7 @@ import { UsageError } from '../io.ts';
 import { quoted } from '../output/safe-text.ts';
 
 const EXPECTED = 'expected {"key": "a", "value": "1"}';
-const DATA_FIELDS = ['key', 'keyBase64', 'keyEncoding', 'value', 'valueBase64', 'encoding'];
+const DATA_FIELDS = ['key', 'keyBase64', 'keyEncoding', 'value', 'valueBase64', 'encoding', 'lease', 'more'];
 /**
  * The fields that `list --json`, `watch --json` and the HTTP API print in addition to the data. The cluster assigns
  * their values itself.
@@ -16,9 +16,17 @@ const MEANINGFUL = /ttl|expir|encod|base64|charset|compress|^deleted?$/i;
 /** Fields that identify an export from etcd or Consul. These exports use base64 without saying so. */
 const FOREIGN = ['mod_revision', 'create_revision', 'flags'];
 
+/** The lease of a key in the cluster that it was exported from. */
+export interface ExportedLease {
+  readonly id: number;
+  /** The time that the lease had left. */
+  readonly ttlMs: number;
+}
+
 export interface ImportItem {
   readonly key: Buffer;
   readonly value: Buffer;
+  readonly lease: ExportedLease | null;
   readonly line: number;
 }
 
@@ -29,17 +37,35 @@ export type Warn = (topic: string, message: string) => void;
  * The items of UTF-8 JSON: objects, arrays of objects, or pages of the HTTP API's listing. Throws a
  * {@link UsageError} with the line of the first mistake.
  */
-export function* readItems(json: Buffer, warn: Warn = () => undefined): Generator<ImportItem> {
+export function* readItems(
+  json: Buffer,
+  warn: Warn = () => undefined,
+  { partial = false }: { readonly partial?: boolean } = {},
+): Generator<ImportItem> {
   const reader = new JsonReader(json, { exactNumbers: false });
-  let lastPage: JsonObject | undefined;
+  const refusePart = (why: string): void => {
+    if (!partial) throw new UsageError(`${why}. To import only this part, add --partial`);
+  };
+  let last: unknown;
   while (reader.hasMore())
     for (const value of reader.readElements()) {
-      if (isPage(value)) lastPage = value;
-      for (const each of isPage(value) ? value.items : [value])
-        yield itemOf(each, reader.lineOf(each) ?? reader.line, warn);
+      last = value;
+      if (isFailureMark(value)) refusePart(`line ${reader.line}: the export failed here`);
+      else
+        for (const each of isPage(value) ? value.items : [value])
+          yield itemOf(each, reader.lineOf(each) ?? reader.line, warn);
     }
-  if (typeof lastPage?.['next'] === 'string')
-    warn('next', `the listing is not complete; its next page is ${quoted(lastPage['next'])}`);
+  if (isPage(last) && typeof last['next'] === 'string')
+    refusePart(
+      `the listing is not complete: its next page is ${quoted(last['next'])}. \`seaworthy export\` prints all pages`,
+    );
+  if (isJsonObject(last) && last['more'] === true)
+    refusePart('the export is not complete: its last line says that more keys follow');
+}
+
+/** Whether this is the line with which a failing `export` ends. */
+function isFailureMark(value: unknown): boolean {
+  return isJsonObject(value) && value['more'] === true && Object.keys(value).length === 1;
 }
 
 function isPage(value: unknown): value is JsonObject & { readonly items: readonly unknown[] } {
@@ -51,10 +77,26 @@ function itemOf(fields: unknown, line: number, warn: Warn): ImportItem {
   if (!isJsonObject(fields)) throw new UsageError(`line ${line} has no key: ${EXPECTED}`);
   const key = bytesIn(fields, 'key', line);
   if (key.length === 0) throw new UsageError(`line ${line}: a key has at least one byte`);
+  const lease = leaseIn(fields, line);
   for (const name in fields)
-    if (!DATA_FIELDS.includes(name) && !METADATA.includes(name))
+    if (!DATA_FIELDS.includes(name) && !METADATA.includes(name) && (name !== 'ttlMs' || lease === null))
       checkOtherField(name, fields[name], line, warn);
-  return { key, value: bytesIn(fields, 'value', line), line };
+  return { key, value: bytesIn(fields, 'value', line), lease, line };
+}
+
+function leaseIn({ lease: id = null, ttlMs = null }: JsonObject, line: number): ExportedLease | null {
+  if (id === null || id === 0) return null;
+  if (ttlMs === null)
+    throw new UsageError(
+      `line ${line}: the key has a lease, but no ttlMs says when it expires. Copy it with \`seaworthy export\`, or remove the field "lease" to make it permanent`,
+    );
+  if (!isPositive(id) || !isPositive(ttlMs))
+    throw new UsageError(`line ${line}: lease and ttlMs must be whole numbers above 0`);
+  return { id, ttlMs };
+}
+
+function isPositive(value: unknown): value is number {
+  return Number.isSafeInteger(value) && (value as number) > 0;
 }
 
 function bytesIn(fields: JsonObject, name: 'key' | 'value', line: number): Buffer {
@@ -71,11 +113,7 @@ function bytesIn(fields: JsonObject, name: 'key' | 'value', line: number): Buffe
 
 function checkOtherField(name: string, value: unknown, line: number, warn: Warn): void {
   const isAction = name === 'type' || name === 'op';
-  if (value === null || (isAction && value === 'put') || (name === 'lease' && value === 0)) return;
-  if (name === 'lease') {
-    warn(name, `line ${line}: leases are not imported, so the key will not expire`);
-    return;
-  }
+  if (value === null || (isAction && value === 'put')) return;
   const field = `line ${line}: the field ${quoted(name)}`;
   if (FOREIGN.includes(name))
     throw new UsageError(

@@ -68,6 +68,67 @@ it('import reads another encoding if --encoding names it', async () => {
   expect(await kv.out('get', 'ship')).toBe('船\n');
 });
 
+it.each([[[]], [['--skip-existing']]])(
+  'export and import %j keep keys expiring, and together',
+  async (flags) => {
+    await using from = await startKeysCli();
+    await using to = await startKeysCli();
+    await to.out('lease', 'grant', '1h');
+    for (const ttl of ['10s', '20s']) await from.out('lease', 'grant', ttl);
+    for (const [key, lease] of Object.entries({ a: '1', b: '2', c: '1' }))
+      await from.out('put', key, '', '--lease', lease);
+    await from.out('put', 'd', '');
+    expect(await to.run({ args: ['import', ...flags], stdin: await from.out('export') })).toMatchObject({
+      code: 0,
+      stderr: '',
+    });
+    const lines = (await to.out('list', '--json')).trim().split('\n');
+    expect(lines.map((line) => (JSON.parse(line) as { lease: number }).lease)).toEqual([2, 3, 2, 0]);
+    expect([...to.model.leases.values()]).toEqual([3_600_000, 10_000, 20_000]);
+  },
+);
+
+it('export leaves out a key whose lease has ended since the listing began', async () => {
+  await using kv = await startKeysCli();
+  await kv.out('put', 'a', '1');
+  await kv.out('put', 'b', '2', '--lease', (await kv.out('lease', 'grant', '10s')).trim());
+  kv.model.leases.clear();
+  expect(await kv.out('export')).toBe(GOOD);
+});
+
+it('import counts a key whose lease ends before the key is written', async () => {
+  await using kv = await startKeysCli();
+  const { onRequest } = kv.server;
+  kv.server.onRequest = (received) => {
+    if (kv.model.leases.size > 0 && received.command.request.op === 'txn')
+      received.reply(refusal('lease_not_found'));
+    else onRequest(received);
+  };
+  const { code, stdout } = await kv.run({
+    args: ['import'],
+    stdin: '{"key":"a","value":"","lease":7,"ttlMs":1}',
+  });
+  expect([code, stdout]).toEqual([0, 'wrote 0 keys, 1 expired meanwhile\n']);
+});
+
+it('import takes a part of a range only with --partial', async () => {
+  await using from = await startKeysCli();
+  await using to = await startKeysCli();
+  for (const key of ['a', 'b']) await from.out('put', key, '1');
+  const [cut = ''] = (await from.out('export')).split('\n');
+  from.server.onRequest = (received) => received.reply(refusal('permission_denied'));
+  const failed = await from.cli('export');
+  expect(failed.code).toBe(1);
+  const parts = [cut, failed.stdout, failed.stdout + GOOD, `{"items":[${GOOD}],"next":"/v1/kv?from=b"}`];
+  for (const stdin of parts) {
+    const { code, stderr } = await to.run({ args: ['import'], stdin });
+    expect([code, stderr]).toEqual([2, expect.stringContaining('add --partial')]);
+  }
+  expect(await to.out('export')).toBe('');
+  for (const stdin of parts) expect((await to.run({ args: ['import', '--partial'], stdin })).code).toBe(0);
+  expect(await to.out('export')).toBe(GOOD);
+});
+
 describe('the input of import', () => {
   const read = (input: string | Buffer, warnings: string[] = []): string[][] =>
     [...readItems(toUtf8(Buffer.from(input), 'the input'), (_, message) => warnings.push(message))].map(
@@ -105,6 +166,10 @@ describe('the input of import', () => {
     ['{"key":"b","value":"ff","encoding":"hex"}', 'expected "utf8" or "base64"'],
     ['{"key":"b","value":"YQ==","encodng":"base64"}', 'did you mean "encoding"'],
     ['{"key":"b","value":"1","ttl":5}', 'would change the meaning'],
+    ['{"key":"b","value":"1","ttlMs":5}', 'would change the meaning'],
+    ['{"key":"b","value":"1","lease":7}', 'no ttlMs says when it expires'],
+    ['{"key":"b","value":"1","lease":7,"ttlMs":0}', 'above 0'],
+    ['{"items":[{"key":"b","version":1}],"next":null}', 'has no value'],
     ['{"type":"delete","key":"b","value":""}', 'would change the meaning'],
     ['{"key":"Yg==","value":"YQ==","mod_revision":2}', 'etcd'],
     ['{"key":"b","value":"C:\\users"}', 'unknown escape'],
@@ -115,12 +180,11 @@ describe('the input of import', () => {
     expect(() => read(GOOD + line)).toThrow(new RegExp(`^line 2\\b.*${message}`));
   });
 
-  it.each([
-    ['{"key":"a","value":"1","lease":7}', 'will not expire'],
-    ['{"key":"a","value":"1","note":1.10}', '"note" is ignored'],
-    [`{"items":[${GOOD}],"next":"/v1/kv?from=b"}`, 'not complete'],
-  ])('causes a warning if information may be lost: %s', (input, message) => {
-    const warnings: string[] = [];
-    expect([read(input, warnings), warnings]).toEqual([[['a', '1']], [expect.stringContaining(message)]]);
-  });
+  it.each([['{"key":"a","value":"1","note":1.10}', '"note" is ignored']])(
+    'causes a warning if information may be lost: %s',
+    (input, message) => {
+      const warnings: string[] = [];
+      expect([read(input, warnings), warnings]).toEqual([[['a', '1']], [expect.stringContaining(message)]]);
+    },
+  );
 });

@@ -6,11 +6,10 @@ import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { CallOptions } from '../../options.ts';
 import { decodeInput, encodingOption } from '../input/text-input.ts';
 import { readAll, UsageError } from '../io.ts';
-import { describeBytes } from '../output/printer.ts';
-import { inLine, toJson } from '../output/safe-text.ts';
+import { inLine } from '../output/safe-text.ts';
 import { callOptions, type CommandContext } from '../context.ts';
-import { readItems, type ImportItem, type Warn } from './import-reader.ts';
-import { hintAtWildcard } from './wildcard-hint.ts';
+import { exportKeys } from './export.ts';
+import { readItems, type ExportedLease, type ImportItem, type Warn } from './import-reader.ts';
 
 /** The maximum number of concurrent writes. */
 const MAX_IN_FLIGHT = 512;
@@ -23,8 +22,12 @@ const MAX_WARNINGS = 20;
 
 interface ImportFlags {
   readonly skipExisting?: true;
+  readonly partial?: true;
   readonly encoding?: string;
 }
+
+/** What became of a key. */
+type Fate = 'written' | 'skipped' | 'expired';
 
 /** Adds `export` and `import`. */
 export function addTransferCommands(program: Command, context: CommandContext): void {
@@ -34,7 +37,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .argument('[prefix]')
     .addHelpText(
       'after',
-      '\nAll keys are read at one revision. A key or value that is not text is printed as keyBase64 or\nvalueBase64.',
+      '\nAll keys are read at one revision. A key or value that is not text is printed as keyBase64 or\nvalueBase64. A key that expires has its lease and the time that is left, as ttlMs.',
     )
     .action((prefix: string | undefined) => exportKeys(context, prefix));
   program
@@ -42,6 +45,7 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .description('write keys and values from JSON Lines, in the format that `export` prints')
     .argument('[file]', 'default: standard input')
     .option('--skip-existing', 'do not overwrite existing keys')
+    .option('--partial', 'accept an export that was cut off, or a listing that has further pages')
     .addOption(encodingOption())
     .addHelpText(
       'after',
@@ -49,18 +53,6 @@ export function addTransferCommands(program: Command, context: CommandContext): 
         'first key is written.',
     )
     .action((file: string | undefined, flags: ImportFlags) => importKeys(context, file, flags));
-}
-
-async function exportKeys(context: CommandContext, prefix: string | undefined): Promise<void> {
-  const signal = context.signal();
-  const printer = context.printer();
-  let isEmpty = true;
-  for await (const { keyBytes, value } of context.client().list({ prefix, signal, raw: true })) {
-    isEmpty = false;
-    const line = (): object => ({ ...describeBytes('key', keyBytes), ...describeBytes('value', value) });
-    await printer.line(() => toJson(line()), line, signal);
-  }
-  if (isEmpty) hintAtWildcard(context, prefix);
 }
 
 async function importKeys(
@@ -71,10 +63,16 @@ async function importKeys(
   const skips = flags.skipExisting === true;
   // The input is parsed twice, because its bytes take much less memory than its items.
   const json = await readInput(context, file, flags.encoding);
-  for (const item of checkItems(context, json, skips)) await checkSize(context, item);
-  const counts = await writeItems(context, readItems(json), skips);
-  const left = counts.skipped === 0 ? '' : `, ${counts.skipped} existed`;
-  context.printer().result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, counts);
+  const read = (warn?: Warn): Iterable<ImportItem> => readItems(json, warn, flags);
+  for (const item of checkItems(context, read, skips)) await checkSize(context, item);
+  const { expired, ...counts } = await writeItems(context, read(), skips);
+  const left = `${counts.skipped === 0 ? '' : `, ${counts.skipped} existed`}${expired === 0 ? '' : `, ${expired} expired meanwhile`}`;
+  context
+    .printer()
+    .result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, {
+      ...counts,
+      ...(expired === 0 ? {} : { expired }),
+    });
 }
 
 async function readInput(
@@ -91,7 +89,11 @@ async function readInput(
 }
 
 /** Validates all items and prints the warnings; returns those with the longest key and the longest value. */
-function checkItems(context: CommandContext, json: Buffer, skips: boolean): Set<ImportItem> {
+function checkItems(
+  context: CommandContext,
+  read: (warn: Warn) => Iterable<ImportItem>,
+  skips: boolean,
+): Set<ImportItem> {
   const warnings = new Map<string, { readonly message: string; more: number }>();
   const warn: Warn = (topic, message) => {
     const first = warnings.get(topic);
@@ -100,7 +102,7 @@ function checkItems(context: CommandContext, json: Buffer, skips: boolean): Set<
   };
   const lines = new Map<string, number>();
   const longest: { key?: ImportItem; value?: ImportItem } = {};
-  for (const item of readItems(json, warn)) {
+  for (const item of read(warn)) {
     const name = item.key.toString('latin1');
     const earlier = lines.get(name);
     if (earlier !== undefined) {
@@ -138,8 +140,9 @@ async function writeItems(
   context: CommandContext,
   items: Iterable<ImportItem>,
   skips: boolean,
-): Promise<{ written: number; skipped: number }> {
-  const counts = { written: 0, skipped: 0 };
+): Promise<Record<Fate, number>> {
+  const counts = { written: 0, skipped: 0, expired: 0 };
+  const leases = new LeaseCopies(context.client());
   const pending = new Map<string, Promise<void>>();
   let pendingBytes = 0;
   let failure = null as { readonly line: number; readonly error: unknown } | null;
@@ -159,8 +162,8 @@ async function writeItems(
     if (pending.has(name) || pending.size >= MAX_IN_FLIGHT || pendingBytes >= MAX_BYTES_IN_FLIGHT)
       await finish();
     pendingBytes += item.key.length + item.value.length;
-    const writing = write(context.client(), item, skips, callOptions(context)).then(
-      (wasWritten) => void counts[wasWritten ? 'written' : 'skipped']++,
+    const writing = write(context.client(), item, leases, skips, callOptions(context)).then(
+      (fate) => void counts[fate]++,
       (error: unknown) => void (failure ??= { line: item.line, error }),
     );
     pending.set(name, writing);
@@ -169,14 +172,44 @@ async function writeItems(
   return counts;
 }
 
-/** Writes one item, and returns whether the key was written. */
 async function write(
   client: Client,
-  { key, value }: ImportItem,
+  { key, value, lease }: ImportItem,
+  leases: LeaseCopies,
   skips: boolean,
-  options: CallOptions,
-): Promise<boolean> {
-  if (skips) return (await client.cas(key, null, value, options)).succeeded;
-  await client.put(key, value, options);
-  return true;
+  call: CallOptions,
+): Promise<Fate> {
+  const options = lease === null ? call : { ...call, lease: await leases.copyOf(lease, call) };
+  try {
+    if (skips) return (await client.cas(key, null, value, options)).succeeded ? 'written' : 'skipped';
+    await client.put(key, value, options);
+    return 'written';
+  } catch (error) {
+    if (isSeaworthyError(error) && error.code === 'lease_not_found') return 'expired';
+    throw error;
+  }
+}
+
+/** Grants one new lease for each exported lease, when its first key is written. */
+class LeaseCopies {
+  readonly #client: Client;
+  readonly #ids = new Map<string, Promise<number>>();
+
+  constructor(client: Client) {
+    this.#client = client;
+  }
+
+  copyOf({ id, ttlMs }: ExportedLease, options: CallOptions): Promise<number> {
+    // The input may join exports of several clusters, whose leases have the same ids.
+    const name = `${id} ${ttlMs}`;
+    const copy = this.#ids.get(name) ?? this.#grant(ttlMs, options);
+    this.#ids.set(name, copy);
+    return copy;
+  }
+
+  async #grant(ttlMs: number, options: CallOptions): Promise<number> {
+    const [granted] = (await this.#client.transaction({ then: [{ grant: ttlMs }] }, options)).results;
+    if (granted?.did !== 'lease') throw new Error('a grant is answered with a lease');
+    return granted.lease;
+  }
 }
