@@ -5,6 +5,7 @@
  * @packageDocumentation
  */
 export { runCheckCommand } from './check-command.ts';
+export { holdsOtherData, PICTURE_START } from './cli/output-file.ts';
 export { EVENT_ORDERS } from './history/clock-order.ts';
 export { readEventStream } from './history/event-reader.ts';
 export { HISTORY_FORMATS } from './history/format.ts';

@@ -1,6 +1,7 @@
 import { MODEL_NAMES, reportFullHeap } from '@seaworthy/porcupine/internal';
 
 import { exitCodeOf } from '../runner/run/exit-codes.ts';
+import { checkOutputFile } from '../util/output-file.ts';
 import { checkForeignHistory } from './check/check-foreign-history.ts';
 import { checkModel } from './check/check-model.ts';
 import { checkRunHistory, findObstacle, findRun } from './check/check-run-history.ts';
@@ -16,6 +17,7 @@ import { outcomeOfReport, withAdvice, type Outcome } from './check/outcome.ts';
  */
 export async function checkCommand(file: string, options: CheckCommandOptions): Promise<number> {
   const chosen = chooseModel(options);
+  checkOutputFile(options.html, 'visualization');
   const source = new HistorySource(file, options.signal);
   const outcome = await checkSource(source, chosen, options)
     .catch((error: unknown) => outcomeOfReport(reportFullHeap(error)))

@@ -163,6 +163,14 @@ describe('run --env sim', () => {
     expect(err).toBe('');
   });
 
+  it('replaces an earlier trace with --trace, but no other file', async () => {
+    const trace = await write('trace.txt', '62.165 n4 starts\n75.609 n6 starts\n');
+    expect((await sim({ seeds: '30', duration: '2s', trace })).code).toBe(0);
+    const plan = await write('plan.json', FATAL);
+    await expect(sim({ plan, trace: plan })).rejects.toThrow(/is not a trace/);
+    expect(await readFile(plan, 'utf8')).toBe(JSON.stringify(FATAL));
+  });
+
   it('prints nothing but the trace with --trace -', async () => {
     const { out, err } = await sim({ seeds: '30', duration: '2s', trace: '-' });
     expect(out).toBe('seed 30\n');

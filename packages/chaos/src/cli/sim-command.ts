@@ -15,6 +15,7 @@ import { renderSeedsPage } from '../seaworthy/simulation/report/page.ts';
 import { summarizeSeeds } from '../seaworthy/simulation/report/summary.ts';
 import { runSeeds, type RunSeedsOptions, type SeedsResults } from '../seaworthy/simulation/run-seeds.ts';
 import { countSeeds, type SeedRange } from '../simulator/engine/seed-range.ts';
+import { checkOutputFile } from '../util/output-file.ts';
 import { ownCommand } from '../util/own-command.ts';
 import { anchorNow, toIso } from '../util/temporal.ts';
 import { VERSION } from '../version.ts';
@@ -38,6 +39,8 @@ export async function simCommand(
   if (settings.trace !== undefined && !('faults' in what) && countSeeds(what) !== 1)
     throw new ChaosError('bad_arguments', '--trace: expected a single seed, or a plan, to trace');
   const start = startFolder();
+  if (settings.trace !== undefined && settings.trace !== '-')
+    checkOutputFile(resolve(start, settings.trace), 'trace');
   const store = resolve(settings.store ?? defaultStore(start));
   const instant = anchorNow();
   const folder = await RunFolder.create(store, settings.name ?? 'sim', instant);

@@ -13,6 +13,7 @@ import { parseCommand, USAGE, UsageError } from './command.ts';
 import type { CheckCommand } from './command.ts';
 import { loadModel } from './load-model.ts';
 import type { LoadedModel } from './load-model.ts';
+import { holdsOtherData, PICTURE_START } from './output-file.ts';
 import { ProgressLine } from './progress.ts';
 import { readVersion } from './version.ts';
 
@@ -66,6 +67,10 @@ function stackOf(error: Error): string {
 
 async function run(command: CheckCommand, io: Io): Promise<number> {
   const { file, transactions, format, encoding, nil, order, initial, html, timeLimit } = command;
+  if (html !== undefined && holdsOtherData(html, PICTURE_START))
+    throw new UsageError(
+      `--html: ${html} exists and is not a picture of a history; choose another name, or delete it`,
+    );
   const common = (name: string) => ({
     open: () => io.read(file),
     reading: {

@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -37,6 +37,19 @@ function finished(seed: number, verdict: Verdict = 'valid'): Promise<FinishedRun
 }
 
 describe('repeatTest', () => {
+  it.each(['junit', 'markdown'] as const)('replaces only its own output with %s', async (kind) => {
+    const options = { seed: 1, [kind]: files[kind] };
+    for (let time = 0; time < 2; time++) await repeatTest(options, (seed) => finished(seed));
+    await writeFile(files[kind], '# My notes');
+    await expect(repeatTest(options, () => expect.unreachable())).rejects.toThrow(/exists and is not a/);
+    expect(await readFile(files[kind], 'utf8')).toBe('# My notes');
+  });
+
+  it('refuses one file for both reports', async () => {
+    const options = { seed: 1, junit: files.junit, markdown: files.junit };
+    await expect(repeatTest(options, () => expect.unreachable())).rejects.toThrow(/choose two files/);
+  });
+
   it.each([
     [['valid', 'valid', 'valid'], 'valid', [7, 8, 9]],
     [['valid', 'unknown', 'valid'], 'unknown', [7, 8, 9]],

@@ -1,5 +1,5 @@
 import { mkdir, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, resolve } from 'node:path';
 
 import { z } from 'zod';
 
@@ -9,6 +9,7 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import type { FinishedRun } from '../report/finished-run.ts';
 import { renderJunit } from '../report/junit.ts';
 import { renderMarkdown } from '../report/markdown.ts';
+import { checkOutputFile } from '../../util/output-file.ts';
 import { checkOptions, expecting, OPTIONAL, type FieldsOf } from '../../util/parse-definition.ts';
 import { warn } from '../../util/unknown-names.ts';
 
@@ -58,6 +59,10 @@ export async function repeatTest(
 ): Promise<RepeatOutcome> {
   checkOptions('repeatTest', schema, options);
   const { count = 1, jobs = 1, seed, signal, junit, markdown } = options;
+  if (junit !== undefined && markdown !== undefined && resolve(junit) === resolve(markdown))
+    throw new ChaosError('bad_arguments', `junit and markdown both name ${junit}; choose two files`);
+  checkOutputFile(junit, 'JUnit report');
+  if (!isAppendedTo(markdown)) checkOutputFile(markdown, 'Markdown summary');
   const runs: FinishedRun[] = [];
   const isInvalid = (): boolean => runs.some(({ results }) => results.verdict === 'invalid');
   const unfinished = (): string | undefined =>
@@ -95,11 +100,15 @@ export async function repeatTest(
   return { verdict: isInvalid() ? 'invalid' : areValid ? 'valid' : 'unknown', runs };
 }
 
+function isAppendedTo(file: string | undefined): boolean {
+  return file === process.env['GITHUB_STEP_SUMMARY'];
+}
+
 async function write(file: string | undefined, text: string): Promise<void> {
   if (file === undefined) return;
   try {
     await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, text, { flag: file === process.env['GITHUB_STEP_SUMMARY'] ? 'a' : 'w' });
+    await writeFile(file, text, { flag: isAppendedTo(file) ? 'a' : 'w' });
   } catch (cause) {
     throw new ChaosError('bad_arguments', `cannot write to ${file}: ${messageOf(cause)}`, { cause });
   }

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -57,6 +57,27 @@ it('certs renews certificates with the existing authority', () => {
   expect(read('ca.crt').fingerprint256).toBe(authority.fingerprint256);
   expect(after.fingerprint256).not.toBe(before.fingerprint256);
   expect(Date.parse(after.validTo)).toBeLessThanOrEqual(Date.parse(authority.validTo));
+});
+
+it.each(['tls.crt', 'tls.key', 'ca.crt'])(
+  'certs writes nothing if a folder has a %s from elsewhere',
+  (name) => {
+    const [other, own] = [join(directory, 'other'), join(directory, 'own')];
+    certs([other, 'n2']);
+    certs([own]);
+    cpSync(join(other, 'n2', name), join(own, 'n2', name));
+    expect(certs([own, 'n1', 'n2'])).toBe(EXIT.configuration);
+    expect(printed).toContain(`${join(own, 'n2', name)} exists`);
+    expect(readdirSync(own).sort()).toEqual(['ca.crt', 'ca.key', 'n2']);
+    expect(readFileSync(join(own, 'n2', name))).toEqual(readFileSync(join(other, 'n2', name)));
+  },
+);
+
+it('certs leaves other files in a folder alone', () => {
+  certs([directory, 'n1']);
+  writeFileSync(join(directory, 'n1', 'tls.key.new'), 'mine');
+  expect(certs([directory, 'n1'])).toBe(EXIT.ok);
+  expect(readFileSync(join(directory, 'n1', 'tls.key.new'), 'utf8')).toBe('mine');
 });
 
 it('certs refuses to replace an authority whose key is missing', () => {

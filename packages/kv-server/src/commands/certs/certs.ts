@@ -1,4 +1,4 @@
-import { X509Certificate } from 'node:crypto';
+import { randomUUID, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
@@ -59,6 +59,7 @@ export function certs(argv: readonly string[]): number {
   try {
     const { directory, subjects, days } = readArguments(command.args, command.opts<Flags>());
     const now = systemClock.wallNow();
+    for (const { name } of subjects) checkReplaceable(directory, join(directory, name));
     const authority = authorityIn(directory, now);
     const to = Math.min(now + days * DAY_MS, endOf(authority));
     for (const subject of subjects) {
@@ -109,6 +110,39 @@ function checkName(name: string): string {
   );
 }
 
+/**
+ * Throws unless the files in `folder` came from the authority in `directory`. A key or certificate from elsewhere cannot
+ * be made again, and a `ca.crt` that was changed may trust further authorities.
+ */
+function checkReplaceable(directory: string, folder: string): void {
+  // `ca.crt` is copied to the folder whole, with any intermediate or further authorities.
+  const authorities = certificatesIn(join(directory, 'ca.crt'));
+  const isOwn = (file: string): boolean => {
+    const found = certificatesIn(join(folder, file));
+    const isKnown = (one: X509Certificate): boolean =>
+      authorities.some(({ raw, publicKey }) => one.raw.equals(raw) || one.verify(publicKey));
+    return found.length > 0 && found.every(isKnown);
+  };
+  // A key is judged by its certificate.
+  const evidence = { 'tls.crt': 'tls.crt', 'tls.key': 'tls.crt', 'ca.crt': 'ca.crt' };
+  for (const [file, certificate] of Object.entries(evidence))
+    if (existsSync(join(folder, file)) && !isOwn(certificate))
+      throw new Mistake(
+        `${join(folder, file)} exists and does not come from the authority in ${directory}; move it away, or choose another directory`,
+      );
+}
+
+/** The certificates in a file; none if it is missing or holds anything that is not a valid certificate. */
+function certificatesIn(file: string): readonly X509Certificate[] {
+  if (!existsSync(file)) return [];
+  const blocks = pemIn(readFileSync(file), file).match(/-----BEGIN [^]*?-----END [^\n]*/g) ?? [];
+  try {
+    return blocks.map((block) => new X509Certificate(block));
+  } catch {
+    return [];
+  }
+}
+
 /** Loads the certificate authority from `directory`, or creates one. */
 function authorityIn(directory: string, now: number): Issued {
   const [certificateFile, keyFile] = [join(directory, 'ca.crt'), join(directory, 'ca.key')];
@@ -147,8 +181,9 @@ function endOf({ certificate }: Issued): number {
 function save(folder: string, name: string, text: string): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const path = join(folder, name);
-  writeFileSync(`${path}.new`, text, { mode: name.endsWith('.key') ? 0o600 : 0o644 });
-  renameSync(`${path}.new`, path);
+  const draft = `${path}.${randomUUID()}.new`;
+  writeFileSync(draft, text, { flag: 'wx', mode: name.endsWith('.key') ? 0o600 : 0o644 });
+  renameSync(draft, path);
 }
 
 function say(line: string): void {

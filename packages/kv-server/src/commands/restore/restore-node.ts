@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
@@ -32,7 +32,9 @@ export const UNFINISHED = 'restoring';
  * The names that the storage tolerates in a directory that counts as empty, such as a new volume or the home directory
  * of a service account.
  */
-const HARMLESS: ReadonlySet<string> = new Set([UNFINISHED, 'lost+found', '.cache']);
+const HARMLESS: ReadonlySet<string> = new Set(['lost+found', '.cache']);
+/** The names that the storage gives to its files and folders. */
+const OF_STORAGE = /^(?:wal|snapshots|(?:identity|note|lock)(?:\..*)?)$/;
 
 /** The options contradict each other, the file or the directory. */
 export class RestoreMistake extends Error {}
@@ -53,6 +55,7 @@ export async function restoreNode(
   options: SourceOptions & { readonly node: RestoredNode },
 ): Promise<Restored> {
   const { name, names, awaited } = options.node;
+  checkEmpty(options.node.directory);
   const { summary, details, warnings, revisionOffset, write } = await loadSource(options);
   const { floor, isAheadOfClock } = await createNode(options.node, (storage) =>
     write(storage, { name, names, awaited }),
@@ -99,12 +102,29 @@ export function restoreExitCode(error: unknown): number | null {
   return isOfFiles ? exitCodeOf(error) : null;
 }
 
+/** Whether `directory` has the folder of an interrupted restore, as opposed to something else with that name. */
+export function hasUnfinished(directory: string): boolean {
+  const folder = join(directory, UNFINISHED);
+  return (
+    existsSync(folder) &&
+    lstatSync(folder).isDirectory() &&
+    readdirSync(folder).every((entry) => OF_STORAGE.test(entry))
+  );
+}
+
+function checkEmpty(directory: string): void {
+  const isHarmless = (entry: string): boolean =>
+    HARMLESS.has(entry) || (entry === UNFINISHED && hasUnfinished(directory));
+  if (existsSync(directory) && !readdirSync(directory).every(isHarmless))
+    throw new RestoreMistake(`${directory} has data already; choose another directory, or move it away`);
+}
+
 async function createNode(
   { name, directory, cluster }: RestoredNode,
   fill: (storage: Storage) => Promise<Successor>,
 ): Promise<Successor> {
-  if (existsSync(directory) && readdirSync(directory).some((entry) => !HARMLESS.has(entry)))
-    throw new RestoreMistake(`${directory} has data already; choose another directory, or move it away`);
+  // Reading the backup may have taken minutes.
+  checkEmpty(directory);
   // Stage the restore inside the data directory, because that directory may be a mount point or a link to one.
   const unfinished = join(directory, UNFINISHED);
   await rm(unfinished, { recursive: true, force: true });

@@ -34,9 +34,9 @@ export async function startOrRestore(
 ): Promise<KvServer> {
   if (restore === undefined) return await startServer(options);
   const { nodeId: name, dataDirectory: directory, clusterId: cluster, members } = options;
-  const { restoreExitCode, RestoreMistake, restoreNode, UNFINISHED } =
+  const { hasUnfinished, restoreExitCode, RestoreMistake, restoreNode, UNFINISHED } =
     await import('../restore/restore-node.ts');
-  await dropUnfinished(directory, UNFINISHED);
+  if (hasUnfinished(directory)) await dropUnfinished(directory, UNFINISHED);
   const joined = await startUnlessFirst(options);
   const { file, keyFile, endsLeases } = restore;
   if (joined !== null) {
@@ -76,8 +76,8 @@ export async function startOrRestore(
  * the restore, and no server has run on them.
  */
 async function dropUnfinished(directory: string, folder: string): Promise<void> {
-  const entries = existsSync(directory) ? readdirSync(directory) : [];
-  if (!entries.includes(folder) || entries.includes('identity')) return;
+  const entries = readdirSync(directory);
+  if (entries.includes('identity')) return;
   if (existsSync(join(directory, folder, 'identity'))) await removeBlankFiles(directory);
   else if (entries.some((entry) => BLANK_FILES.includes(entry))) return;
   await rm(join(directory, folder), { recursive: true });

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readlink, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, readlink, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -65,6 +65,14 @@ describe('RunFolder', () => {
     await mkdir(join(root, 'latest'));
     await (await RunFolder.create(root, 'a', first)).becomeLatest();
     expect(warn).toHaveBeenCalledWith(expect.stringContaining('cannot point at this run'));
+  });
+
+  it('leaves a file named latest alone', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    onTestFinished(() => warn.mockRestore());
+    await writeFile(join(root, 'latest'), 'mine');
+    await (await RunFolder.create(root, 'a', first)).becomeLatest();
+    expect(await readFile(join(root, 'latest'), 'utf8')).toBe('mine');
   });
 
   it.skipIf(process.platform === 'win32')('points the link latest at the newest run', async () => {

@@ -1,5 +1,16 @@
 import { randomUUID } from 'node:crypto';
-import { copyFile, mkdir, readdir, readFile, rename, rm, symlink, unlink, writeFile } from 'node:fs/promises';
+import {
+  copyFile,
+  lstat,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  symlink,
+  unlink,
+  writeFile,
+} from 'node:fs/promises';
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 
@@ -169,6 +180,8 @@ async function writeWhole(path: string, text: string): Promise<void> {
  * support links.
  */
 async function pointAt(link: string, target: string): Promise<void> {
+  if ((await lstat(link).catch(() => null))?.isSymbolicLink() === false)
+    return process.emitWarning(`${link} cannot point at this run: it exists and is not a link`);
   try {
     if (process.platform === 'win32') await replaceJunction(link, target);
     else await replaceSymlink(link, target);
