@@ -87,6 +87,13 @@ describe.each([
   });
 });
 
+it('a backup fails if another one has taken over its file', async () => {
+  const first = await BackupWriter.create(file, ABOUT, null);
+  await write(null);
+  await expect(first.finish()).rejects.toThrow(/another backup/);
+  expect(await read(null)).toBe('first||the third one|');
+});
+
 it('an encrypted backup requires the right key, and a new key must be long enough', async () => {
   await write(KEY);
   await expect(read(null)).rejects.toThrow(/encrypted/);

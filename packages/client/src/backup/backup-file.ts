@@ -1,5 +1,5 @@
 import { createCipheriv, createDecipheriv, createHash, randomBytes, type Hash } from 'node:crypto';
-import { open, type FileHandle } from 'node:fs/promises';
+import { open, rm, stat, type FileHandle } from 'node:fs/promises';
 
 import { BackupError } from './backup-error.ts';
 import { notABackup } from './not-a-backup.ts';
@@ -99,23 +99,24 @@ class FrameCipher {
   }
 }
 
+interface Output {
+  readonly path: string;
+  readonly file: FileHandle;
+  /** The size that the file has unless another process has written to it. */
+  size: number;
+}
+
 /** @internal Writes a backup file, and can resume an interrupted one. */
 export class BackupWriter {
   readonly header: BackupHeader;
-  readonly #file: FileHandle;
+  readonly #output: Output;
   readonly #frames: FrameCipher;
   readonly #hash: Hash;
   /** Frames so far. */
   #count: number;
 
-  private constructor(
-    file: FileHandle,
-    header: BackupHeader,
-    frames: FrameCipher,
-    hash: Hash,
-    count: number,
-  ) {
-    this.#file = file;
+  private constructor(output: Output, header: BackupHeader, frames: FrameCipher, hash: Hash, count: number) {
+    this.#output = output;
     this.header = header;
     this.#frames = frames;
     this.#hash = hash;
@@ -133,9 +134,12 @@ export class BackupWriter {
     const header: BackupHeader = { ...about, salt };
     const line = headerLine(header);
     const frames = new FrameCipher(line, passphrase);
-    const file = await open(path, 'w', 0o600);
-    await file.writeFile(Buffer.concat([Buffer.from(MAGIC), line]));
-    return new BackupWriter(file, header, frames, createHash('sha256'), 0);
+    // An existing file may be a link, be readable by others, or still be written by another backup.
+    await rm(path, { force: true });
+    const file = await open(path, 'wx', 0o600);
+    const start = Buffer.concat([Buffer.from(MAGIC), line]);
+    await file.writeFile(start);
+    return new BackupWriter({ path, file, size: start.length }, header, frames, createHash('sha256'), 0);
   }
 
   /**
@@ -160,7 +164,7 @@ export class BackupWriter {
         count++;
       }
       await file.truncate(end);
-      return new BackupWriter(file, reader.header, reader.frames(count), hash, count);
+      return new BackupWriter({ path, file, size: end }, reader.header, reader.frames(count), hash, count);
     } catch (error) {
       await file.close();
       if (error instanceof BackupError) return null;
@@ -181,20 +185,26 @@ export class BackupWriter {
   /** Writes the last frame, then syncs and closes the file. */
   async finish(): Promise<void> {
     await this.#write(this.#hash.digest(), LAST);
-    await this.#file.sync();
-    await this.#file.close();
+    const { path, file, size } = this.#output;
+    await file.sync();
+    const [written, named] = [await file.stat(), await stat(path)];
+    await file.close();
+    if (written.size !== size || written.ino !== named.ino)
+      throw new BackupError(`another backup is writing to ${path}; take one backup to a file at a time`);
   }
 
   async close(): Promise<void> {
-    await this.#file.close();
+    await this.#output.file.close();
   }
 
   async #write(bytes: Uint8Array, flag: number): Promise<void> {
-    const { size } = await this.#file.stat();
+    const { file } = this.#output;
+    const { size } = await file.stat();
     const frame = frameOf(this.#frames.close(bytes), flag);
+    this.#output.size += frame.length;
     // On a nearly full disk, a write can be short without reporting an error.
     for (let at = 0; at < frame.length;)
-      at += (await this.#file.write(frame, at, frame.length - at, size + at)).bytesWritten;
+      at += (await file.write(frame, at, frame.length - at, size + at)).bytesWritten;
   }
 }
 
@@ -273,6 +283,22 @@ export async function readBackupHeader(path: string): Promise<BackupHeader> {
   const file = await open(path, 'r');
   try {
     return headerIn(await readHeaderLine(file)).header;
+  } finally {
+    await file.close();
+  }
+}
+
+/** Whether a backup reaches its last frame. This needs no key, and checks no contents. */
+export async function hasLastFrame(path: string): Promise<boolean> {
+  const file = await open(path, 'r');
+  try {
+    const length = Buffer.alloc(LENGTH_BYTES);
+    let at = MAGIC.length + (await readHeaderLine(file)).length;
+    while ((await file.read(length, 0, LENGTH_BYTES, at)).bytesRead === LENGTH_BYTES) {
+      if (length.readUInt32LE() >= LAST) return true;
+      at += LENGTH_BYTES + length.readUInt32LE();
+    }
+    return false;
   } finally {
     await file.close();
   }

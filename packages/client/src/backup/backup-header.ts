@@ -1,7 +1,7 @@
 /*
  * The header line of a backup, and the key that it describes. This is the one place that knows their older forms:
  * - Release 0.1.0 wrote no checksum, and decoded every key file as UTF-8, even a binary one.
- * - Up to 0.6.0, a program could pass a binary key that it had decoded as UTF-8 itself.
+ * - Up to 0.6.0, a program could pass a binary key that it had decoded as UTF-8 itself, and there was no `identity`.
  *
  * Decoding gives many binary keys the same text. Such a backup must still open with its key file, so a binary key is
  * decoded in the same way unless the header has the field `binaryKey`.

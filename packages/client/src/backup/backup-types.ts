@@ -3,6 +3,11 @@
 /** The metadata at the start of a backup file. */
 export interface BackupHeader {
   readonly cluster: string;
+  /**
+   * Distinguishes the cluster from any other of the same name, as `Members.identity` does. A backup without this field
+   * does not say.
+   */
+  readonly identity?: string;
   /** Milliseconds since 1970. */
   readonly createdAt: number;
   readonly revision: number;
@@ -14,8 +19,11 @@ export interface BackupHeader {
    * field does not say.
    */
   readonly possiblyStale?: boolean;
-  /** The server and backup id that the file came from; an interrupted backup resumes there. */
-  readonly source?: { readonly endpoint: string; readonly id: string };
+  /**
+   * The server and backup id that the file came from, and the log index of the state. An interrupted backup resumes
+   * there if the cluster is still at that index.
+   */
+  readonly source?: { readonly endpoint: string; readonly id: string; readonly index?: number };
   /** The salt, in base64. Null if the backup is not encrypted. */
   readonly salt: string | null;
 }

@@ -138,6 +138,7 @@ export class KvServer {
     });
     this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
+    this.#backups.identity = () => this.#member.membership?.memberIdentity?.identity;
     const { rootPassword: password } = options;
     this.#rootCreator =
       password === undefined

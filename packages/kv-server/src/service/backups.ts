@@ -20,6 +20,10 @@ const PIECE_BYTES = 524_288;
 
 export interface BegunBackup {
   readonly id: string;
+  /** The identity of the cluster. Absent if this node has not joined one. */
+  readonly identity?: string;
+  /** The index of the last log entry that the state includes. */
+  readonly index: number;
   readonly revision: number;
   readonly keys: number;
   /** Whether the backup may lack writes that were acknowledged before it began. */
@@ -48,6 +52,8 @@ export class Backups {
    * Called when a backup was aborted because the old values that it keeps in memory would have got the process killed.
    */
   onEnded: () => void = () => undefined;
+  /** Returns the identity of the cluster, once this node has joined one. */
+  identity: () => string | undefined = () => undefined;
 
   constructor(service: KvService, machine: KvStateMachine, clock: Clock, random: Random) {
     this.#service = service;
@@ -73,7 +79,8 @@ export class Backups {
   #capture(caller: Caller, serializable: boolean): BegunBackup | null {
     if (this.#open.size >= MAX_OPEN && !this.#evictOne()) return null;
     const id = [this.#random.uint32(), this.#random.uint32()].map((each) => each.toString(36)).join('');
-    const { revision, keys } = this.#machine;
+    const { revision, keys, lastIndex: index } = this.#machine;
+    const identity = this.identity();
     const pieces = piecesOf(this.#machine.snapshot());
     const nothing = Promise.resolve(null);
     const possiblyStale = serializable;
@@ -92,7 +99,7 @@ export class Backups {
     });
     this.#wait(id);
     this.#service.privileges.noteDone(caller, 'backup', '');
-    return { id, revision, keys, possiblyStale };
+    return { id, ...(identity === undefined ? {} : { identity }), index, revision, keys, possiblyStale };
   }
 
   /** Whether the backup is open and was begun without asking a leader. */

@@ -105,8 +105,14 @@ describe('through a balancer, when the advertised addresses are unreachable', ()
     ).rejects.toMatchObject({ code: 'aborted' });
     await client.put('later', '');
     await client.backup(file);
-    expect(await readWhole(file)).toMatchObject({ revision: 20, keys: 20, possiblyStale: false });
-    expect(await client.backup(file)).toMatchObject({ revision: 21, possiblyStale: false });
+    expect(await readWhole(file)).toMatchObject({ revision: 21, keys: 21, possiblyStale: false });
+    const again = new AbortController();
+    await expect(
+      client.backup(file, { signal: again.signal, onProgress: () => again.abort() }),
+    ).rejects.toMatchObject({ code: 'aborted' });
+    await client.backup(file);
+    const { identity } = await client.members.list();
+    expect(await readWhole(file)).toMatchObject({ revision: 21, identity });
   });
 
   it('an interrupted, possibly stale backup is not resumed as a current backup', async () => {

@@ -291,8 +291,7 @@ export class Operators implements Nemesis {
 
   async #backUp(client: Client): Promise<void> {
     const file = join(this.#folder, 'backup');
-    // The backup must contain this write. That holds even if a retry resumes an interrupted backup, because the
-    // interrupted attempt also began after this write.
+    // The backup must contain this write.
     const { revision } = await retryUntilDeadline(() => client.put(BEFORE_BACKUP, ''));
     await retryUntilDeadline(() => client.backup(file));
     const fault = await findBackupProblem(file, revision);

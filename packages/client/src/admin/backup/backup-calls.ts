@@ -5,7 +5,10 @@ import type { JsonCallOptions, JsonApi, JsonCall } from '../http/json-api.ts';
 import type { JsonFields } from '../http/json-fields.ts';
 import type { StickyConnection } from '../http/sticky-connection.ts';
 
-type Source = NonNullable<BackupHeader['source']>;
+export type Source = NonNullable<BackupHeader['source']>;
+
+/** The header of a backup that a server has just begun. */
+export type Begun = Omit<BackupHeader, 'salt'> & { readonly source: Source };
 
 /** The time limit for fetching one chunk from a server, including retries. */
 const PIECE_MS = 30_000;
@@ -36,7 +39,7 @@ export class BackupCalls {
   }
 
   /** Makes a server capture its state. */
-  async begin(serializable: boolean): Promise<Omit<BackupHeader, 'salt'>> {
+  async begin(serializable: boolean): Promise<Begun> {
     const options = { ...this.#options, attemptMs: BEGIN_MS, connection: this.#connection };
     const path = serializable ? 'backups?consistency=serializable' : 'backups';
     const { endpoint, answer } = await this.#api.request(
@@ -45,15 +48,36 @@ export class BackupCalls {
     );
     // A server that does not name its cluster does not check that it still leads either, so its backup may be stale.
     if (!answer.has('cluster')) throw tooOld(endpoint, 'backups that are known to be current');
+    const identity = answer.has('identity') ? answer.text('identity') : await this.#askIdentity(endpoint);
     return {
       cluster: answer.text('cluster'),
+      ...(identity === null ? {} : { identity }),
       createdAt: Date.now(),
       revision: answer.whole('revision'),
       keys: answer.whole('keys'),
       release: answer.text('release'),
       possiblyStale: serializable,
-      source: { endpoint, id: answer.text('id') },
+      source: {
+        endpoint,
+        id: answer.text('id'),
+        ...(answer.has('index') ? { index: answer.whole('index') } : {}),
+      },
     };
+  }
+
+  /**
+   * Reads the identity from the list of members, for a server that has not yet been upgraded to report it with a backup.
+   * That list needs a leader, and a backup must not fail for lack of it, so the result may be null.
+   */
+  async #askIdentity(endpoint: string): Promise<string | null> {
+    const options = { ...this.#options, timeoutMs: BEGIN_MS, connection: this.#connection };
+    try {
+      const { answer } = await this.#api.request({ method: 'GET', path: 'members' }, options, [endpoint]);
+      return answer.text('identity');
+    } catch (error) {
+      if (!isSeaworthyError(error) || this.#options.signal?.aborted === true) throw error;
+      return null;
+    }
   }
 
   /** Reads the chunk with this number; null past the end. */
@@ -88,13 +112,14 @@ export class BackupCalls {
     }
   }
 
-  /** Ends the backup, which frees the memory that it uses on the server. */
+  /**
+   * Ends the backup, which frees the memory that it uses on the server. A failure is ignored, because the server also
+   * drops the backup after a timeout.
+   */
   async end(source: Source): Promise<void> {
-    await this.#requestFromHolder(
-      source,
-      { method: 'DELETE', path: `backups/${source.id}`, isIdempotent: true },
-      PIECE_MS / 10,
-    );
+    if (!this.#api.knows(source.endpoint)) return;
+    const call = { method: 'DELETE', path: `backups/${source.id}`, isIdempotent: true } as const;
+    await this.#requestFromHolder(source, call, PIECE_MS / 10).catch(() => undefined);
   }
 
   /**

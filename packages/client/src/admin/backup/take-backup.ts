@@ -1,15 +1,13 @@
-import { open, rename } from 'node:fs/promises';
-import { dirname } from 'node:path';
-
 import { BackupError } from '../../backup/backup-error.ts';
-import { BackupWriter } from '../../backup/backup-file.ts';
+import { BackupWriter, hasLastFrame } from '../../backup/backup-file.ts';
+import { backupAt, moveIntoPlace, nameSameCluster, setAside } from '../../backup/backup-target.ts';
 import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
 import { ANY, optionsCheck } from '../../system/check-options.ts';
 import type { JsonApi } from '../http/json-api.ts';
 import { withConnection } from '../http/sticky-connection.ts';
-import { BackupCalls } from './backup-calls.ts';
+import { BackupCalls, type Begun } from './backup-calls.ts';
 
 export interface BackupProgress {
   readonly bytes: number;
@@ -27,6 +25,11 @@ export interface BackupOptions {
    */
   readonly consistency?: 'linearizable' | 'serializable' | undefined;
   readonly onProgress?: ((progress: BackupProgress) => void) | undefined;
+  /**
+   * Receives the new name of a backup that was in the way. A backup is renamed instead of replaced if it may be of
+   * another cluster, or has a higher revision.
+   */
+  readonly onSetAside?: ((file: string) => void) | undefined;
 }
 
 const checkBackupOptions = optionsCheck<BackupOptions>({
@@ -34,6 +37,7 @@ const checkBackupOptions = optionsCheck<BackupOptions>({
   key: ANY,
   consistency: ANY,
   onProgress: ANY,
+  onSetAside: ANY,
 });
 
 /**
@@ -54,12 +58,21 @@ export async function takeBackup(api: JsonApi, file: string, options: BackupOpti
 }
 
 async function take(calls: BackupCalls, file: string, options: BackupOptions): Promise<BackupHeader> {
-  const { key = null, onProgress } = options;
+  const { key = null, onProgress, onSetAside } = options;
   const serializable = isSerializable({ consistency: options.consistency });
   const part = `${file}.part`;
-  const writer =
-    (await resume(calls, part, key, serializable)) ??
-    (await BackupWriter.create(part, await calls.begin(serializable), key));
+  await backupAt(file);
+  const interrupted = await backupAt(part);
+  const begun = await calls.begin(serializable);
+  const makeRoom = async (path: string): Promise<void> => {
+    const kept = await setAside(path, begun);
+    if (kept !== null) onSetAside?.(kept);
+  };
+  let writer = interrupted !== null && canResume(interrupted, begun) ? await resume(calls, part, key) : null;
+  const unused = writer === null ? interrupted?.source : begun.source;
+  if (unused !== undefined) await calls.end(unused);
+  if (writer === null && interrupted !== null && (await hasLastFrame(part))) await makeRoom(part);
+  writer ??= await BackupWriter.create(part, begun, key);
   const { source, revision } = writer.header;
   if (source === undefined) throw new Error('a backup that was begun has a source');
   let bytes = 0;
@@ -76,41 +89,34 @@ async function take(calls: BackupCalls, file: string, options: BackupOptions): P
     await writer.close();
     throw error;
   }
-  await rename(part, file);
-  await syncName(file);
-  // Best effort: the server also drops the backup after a timeout.
-  await calls.end(source).catch(() => undefined);
+  await makeRoom(file);
+  await moveIntoPlace(part, file);
+  await calls.end(source);
   return writer.header;
 }
 
 /**
- * Makes the rename durable, because older backups may be deleted next. Not every system can sync a
- * directory.
+ * Whether an interrupted backup holds the very state that a new one would. Equal revisions do not prove that, because
+ * changes of users and leases have no revision.
  */
-async function syncName(file: string): Promise<void> {
-  const directory = await open(dirname(file), 'r').catch(() => null);
-  await directory?.sync().catch(() => undefined);
-  await directory?.close();
+function canResume(interrupted: BackupHeader, begun: Begun): boolean {
+  const { index } = begun.source;
+  return (
+    index !== undefined &&
+    index === interrupted.source?.index &&
+    nameSameCluster(interrupted, begun) &&
+    interrupted.possiblyStale === begun.possiblyStale
+  );
 }
 
-/**
- * Reopens an interrupted backup. Returns null if it cannot be resumed. That is the case if the partial file is missing
- * or has a different key, if the server has dropped the backup, or if the backup is possibly stale but a current one is
- * wanted.
- */
-async function resume(
-  calls: BackupCalls,
-  part: string,
-  key: BackupKey | null,
-  serializable: boolean,
-): Promise<BackupWriter | null> {
+/** Reopens an interrupted backup. Returns null if it has a different key, or if its server has dropped it. */
+async function resume(calls: BackupCalls, part: string, key: BackupKey | null): Promise<BackupWriter | null> {
   const writer = await BackupWriter.resume(part, key);
   if (writer === null) return null;
-  const { source, possiblyStale = false } = writer.header;
+  const { source } = writer.header;
   let isOpen = false;
   try {
-    isOpen =
-      source !== undefined && (serializable || !possiblyStale) && (await calls.isOpen(source, writer.count));
+    isOpen = source !== undefined && (await calls.isOpen(source, writer.count));
   } finally {
     if (!isOpen) await writer.close();
   }

@@ -3,7 +3,8 @@ import { existsSync } from 'node:fs';
 import { readdir, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 
-import { readBackupHeader } from '../../backup/backup-file.ts';
+import { backupAt, freeName, nameSameCluster } from '../../backup/backup-target.ts';
+import type { BackupHeader } from '../../backup/backup-types.ts';
 
 const SUFFIX = '.seaworthy-backup';
 /**
@@ -17,15 +18,13 @@ const MARK = '.keep';
  */
 const ORDER = '.order';
 
-/**
- * The path for a backup that begins now. A clock that was set back repeats its times, so if a name is taken, the name
- * for the next second is tried.
- */
+const LOWER_REVISION = 'has a higher revision than the next backup, so the cluster may have lost its data';
+const OTHER_CLUSTER = 'is the last backup of another cluster, or does not say which cluster it is of';
+const UNREADABLE = 'cannot be read as a backup';
+
+/** The path for a backup that begins now. */
 export function nextInSeries(directory: string): string {
-  for (let ms = Date.now(); ; ms += 1_000) {
-    const file = join(directory, `${new Date(ms).toISOString().slice(0, 19).replaceAll(':', '-')}Z${SUFFIX}`);
-    if (!existsSync(file)) return file;
-  }
+  return freeName(Date.now(), (time) => join(directory, `${time}${SUFFIX}`));
 }
 
 /**
@@ -63,26 +62,36 @@ function isMarked(file: string): boolean {
 }
 
 /**
- * Finds each backup whose successor has a lower revision, marks it to be kept, and returns those backups. If all nodes
- * lose their disks, they form a new, empty cluster on their own. The backups of that cluster would otherwise displace
- * the only copies of the data.
+ * Deletes all but the newest `keep` backups. If all nodes lose their disks, they form a new, empty cluster on their own,
+ * whose backups must not displace the only copy of the data. So the last backup of each other cluster is neither deleted
+ * nor counted, and neither is a backup whose cluster then went back to a lower revision.
  */
-export async function markLastOfLostClusters(directory: string): Promise<readonly string[]> {
-  const marked: string[] = [];
-  let previous = { file: '', revision: 0 };
-  for (const file of await seriesIn(directory)) {
-    const header = await readBackupHeader(file).catch(() => null);
-    if (header === null) continue;
-    if (header.revision < previous.revision && !isMarked(previous.file)) marked.push(previous.file);
-    previous = { file, revision: header.revision };
+export async function removeOld(
+  directory: string,
+  keep: number,
+  onKept: (file: string, why: string) => void,
+): Promise<void> {
+  const counted: string[] = [];
+  /** The headers that were read so far, the oldest first. */
+  const later: BackupHeader[] = [];
+  for (const file of (await seriesIn(directory)).toReversed()) {
+    const header = await backupAt(file).catch(() => undefined);
+    const next = header && later.find((each) => nameSameCluster(each, header));
+    if (header) later.unshift(header);
+    if (isMarked(file)) continue;
+    if (header === undefined) onKept(file, UNREADABLE);
+    else if (header === null || later.length === 1) counted.push(file);
+    else if (!next) {
+      // Say it once, rather than at every scheduled backup.
+      if (later.length === 2) onKept(file, OTHER_CLUSTER);
+    } else if (next.revision >= header.revision) counted.push(file);
+    else {
+      // The evidence disappears when the next backup is deleted, so it is recorded.
+      await writeFile(`${file}${MARK}`, '', { flush: true });
+      onKept(file, LOWER_REVISION);
+    }
   }
-  for (const file of marked) await writeFile(`${file}${MARK}`, '', { flush: true });
-  return marked;
-}
-
-export async function removeOld(directory: string, keep: number): Promise<void> {
-  const files = (await seriesIn(directory)).filter((file) => !isMarked(file));
-  for (const file of files.slice(0, Math.max(0, files.length - keep))) await unlink(file);
+  for (const file of counted.slice(keep).reverse()) await unlink(file);
   await storeOrder(directory, await seriesIn(directory));
 }
 

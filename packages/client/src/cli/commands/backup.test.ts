@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { readBackupHeader } from '../../backup/backup-file.ts';
-import { openBackup } from '../../backup/index.ts';
+import { BackupWriter, openBackup } from '../../backup/index.ts';
 import { runProgram } from '../run-program.test.support.ts';
 import { untilShown } from '../../testing/until-shown.test.support.ts';
 
@@ -182,3 +182,135 @@ it('backup does not blame an old release if the server has abandoned the backup'
   const { code, stderr } = await runProgram({ args: ['backup', await newFile()], endpoints });
   expect([code, stderr]).toEqual([1, expect.stringMatching(/take the backup again \(unavailable\)/)]);
 });
+
+interface State {
+  readonly identity?: string;
+  readonly revision: number;
+  readonly index?: number;
+}
+
+/** A server whose backups have two pieces. With `failsAt`, it refuses the piece with that number. */
+async function changingServer(): Promise<{
+  readonly requests: string[];
+  readonly backUp: (state: State, args: readonly string[], failsAt?: number) => ReturnType<typeof runProgram>;
+}> {
+  const requests: string[] = [];
+  let now: { state: State; failsAt?: number | undefined } = { state: { revision: 0 } };
+  let begun = 0;
+  const endpoints = await serve(({ method, url = '' }, response) => {
+    requests.push(`${method} ${url}`);
+    if (method === 'POST') begun++;
+    const fails = url.endsWith(`/${now.failsAt}`);
+    const answer = {
+      cluster: 'c',
+      id: `b${begun}`,
+      keys: 0,
+      release: '',
+      data: 'AAAA',
+      isLast: url.endsWith('/2'),
+    };
+    response
+      .writeHead(fails ? 403 : 200)
+      .end(JSON.stringify(fails ? { code: 'permission_denied', error: 'no' } : { ...answer, ...now.state }));
+  });
+  const backUp = (state: State, args: readonly string[], failsAt?: number): ReturnType<typeof runProgram> => {
+    now = { state, failsAt };
+    requests.length = 0;
+    return runProgram({ args: ['backup', ...args], endpoints });
+  };
+  return { requests, backUp };
+}
+
+/** The identity and revision of each backup in a folder. */
+async function contentsOf(folder: string): Promise<string[]> {
+  const names = (await readdir(folder)).filter((name) => !/\.(keep|order)$/.test(name));
+  const headers = await Promise.all(names.map((name) => readBackupHeader(join(folder, name))));
+  return headers.map(({ identity = '?', revision }) => `${identity}${revision}`).sort();
+}
+
+/** Reads a state such as `a7`: a letter for the identity, or `?` for none, and the revision. */
+function stateOf(text: string): State {
+  return { ...(text.startsWith('?') ? {} : { identity: text.charAt(0) }), revision: Number(text.slice(1)) };
+}
+
+it.each([
+  ['a1 a2 b3 b4 b5', 'a2 b4 b5'],
+  ['?1 ?2 a3 a4 a5', '?2 a4 a5'],
+  ['a1 b1 a2 b2 a3 b3 a4 b4', 'a4 b3 b4'],
+  ['a1 b2 c3 c4 c5', 'a1 b2 c4 c5'],
+])('backup --keep 2 keeps the last backup of each cluster: of %s remain %s', async (taken, kept) => {
+  const [{ backUp }, folder] = [await changingServer(), dirname(await newFile())];
+  for (const state of taken.split(' '))
+    expect((await backUp(stateOf(state), [folder, '--keep', '2'])).code).toBe(0);
+  expect(await contentsOf(folder)).toEqual(kept.split(' '));
+});
+
+it('backup --keep does not delete a file that it cannot read as a backup', async () => {
+  const [{ backUp }, folder] = [await changingServer(), dirname(await newFile())];
+  const file = join(folder, '2001-01-01T00-00-00Z.seaworthy-backup');
+  await writeFile(file, 'seaworthy-backup 2\n');
+  expect((await backUp(stateOf('a1'), [folder, '--keep', '1'])).stderr).toContain(`${file} cannot be read`);
+  expect(await readdir(folder)).toHaveLength(2);
+});
+
+it.each([
+  ['a1 a1 a2', 'a2'],
+  ['a1 b2 b3', 'a1 b3'],
+  ['?1 a2 a3', '?1 a3'],
+  ['?1 ?2', '?1 ?2'],
+  ['a2 a1', 'a1 a2'],
+])('backup FILE replaces only an earlier state of the same cluster: of %s remain %s', async (taken, kept) => {
+  const [{ backUp }, file] = [await changingServer(), await newFile()];
+  let warnings = '';
+  for (const state of taken.split(' ')) {
+    warnings += (await backUp(stateOf(state), [file])).stderr;
+    expect(await readBackupHeader(file)).toMatchObject(stateOf(state));
+  }
+  expect(await contentsOf(dirname(file))).toEqual(kept.split(' '));
+  expect(warnings.includes(`kept as ${file}.`)).toBe(kept.includes(' '));
+});
+
+it('backup FILE keeps a complete, encrypted backup of another cluster that has the name of its partial file', async () => {
+  const [{ backUp }, file] = [await changingServer(), await newFile()];
+  const about = { cluster: 'c', createdAt: 0, keys: 0, release: '', ...stateOf('a1') };
+  const writer = await BackupWriter.create(`${file}.part`, about, 'a secret of some length');
+  await writer.add(Buffer.of(1));
+  await writer.finish();
+  await backUp(stateOf('b2'), [file]);
+  expect(await contentsOf(dirname(file))).toEqual(['a1', 'b2']);
+});
+
+it.each(['', '.part'])('backup FILE refuses at once if FILE%s is something else', async (suffix) => {
+  const [{ backUp, requests }, file] = [await changingServer(), await newFile()];
+  await writeFile(file + suffix, 'my thesis');
+  const { code, stderr } = await backUp(stateOf('a1'), [file]);
+  expect([code, stderr, requests]).toEqual([2, expect.stringContaining('not a readable backup'), []]);
+  expect(await readFile(file + suffix, 'utf8')).toBe('my thesis');
+});
+
+it('backup records the identity from the list of members if the server does not report it', async () => {
+  const begun = { cluster: 'c', id: 'i', revision: 1, keys: 0, release: '', isLast: true };
+  const endpoints = await serve(({ url }, response) =>
+    response.end(JSON.stringify(url === '/v1/members' ? { identity: 'a' } : begun)),
+  );
+  const file = await newFile();
+  await runProgram({ args: ['backup', file], endpoints });
+  expect(await contentsOf(dirname(file))).toEqual(['a1']);
+});
+
+it.each([
+  ['nothing has changed', { index: 5 }, { index: 5 }, 'b1', 'b2'],
+  ['the log has grown without a new revision', { index: 5 }, { index: 6 }, 'b2', 'b1'],
+  ['another cluster answers', { index: 5 }, { index: 5, identity: 'b' }, 'b2', 'b1'],
+  ['the server does not report its index', {}, {}, 'b2', 'b1'],
+])(
+  'an interrupted backup is resumed only if it is still current: %s',
+  async (_, first, second, used, unused) => {
+    const [{ backUp, requests }, file] = [await changingServer(), await newFile()];
+    expect((await backUp({ ...stateOf('a1'), ...first }, [file], 1)).code).toBe(1);
+    expect((await backUp({ ...stateOf('a1'), ...second }, [file])).code).toBe(0);
+    expect((await readBackupHeader(file)).source?.id).toBe(used);
+    expect(requests).toContain(`DELETE /v1/backups/${unused}`);
+    expect(await readdir(dirname(file))).toHaveLength(1);
+  },
+);

@@ -14,17 +14,10 @@ import { TerminalLine } from '../output/terminal-line.ts';
 import { unknownWord } from '../parser.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
-import {
-  markLastOfLostClusters,
-  nextInSeries,
-  placeLast,
-  removeOld,
-  removeUnfinished,
-} from './backup-series.ts';
+import { nextInSeries, placeLast, removeOld, removeUnfinished } from './backup-series.ts';
 
 const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
-const IS_KEPT =
-  'has a higher revision than the next backup, so the cluster may have lost its data. It is kept until you delete it';
+const SET_ASIDE = 'the earlier backup may be of another cluster, or has a higher revision, so it is kept as';
 const WEAK_KEY =
   'this binary key was read as text when the backup was taken, so other keys may open the backup too; take a new one';
 const MIB = 1_048_576;
@@ -63,7 +56,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .addHelpText(
       'after',
       '\nThe backup holds all keys, leases and users at one revision. Writes continue meanwhile. If it is\n' +
-        'interrupted, the same command resumes it. To restore it: seaworthy-server restore.',
+        'interrupted and nothing has changed since, the same command resumes it. The last backup of another\n' +
+        'cluster is never deleted or overwritten. To restore a backup: seaworthy-server restore.',
     )
     .action((file: string, flags: BackupFlags) => {
       if (backup.args.length > 1)
@@ -104,8 +98,12 @@ async function take(
   const line = new TerminalLine(context.stderr);
   const onProgress = ({ bytes }: { readonly bytes: number }): void =>
     line.show(`${(bytes / MIB).toFixed(1)} MiB`);
+  const onSetAside = (kept: string): void => {
+    line.clear();
+    context.stderr.write(`warning: ${SET_ASIDE} ${kept}\n`);
+  };
   try {
-    return await context.client().backup(file, { ...options, signal, onProgress });
+    return await context.client().backup(file, { ...options, signal, onProgress, onSetAside });
   } catch (error) {
     if (!isSeaworthyError(error) || error.code !== 'not_leader' || options.consistency === 'serializable')
       throw error;
@@ -149,8 +147,9 @@ async function addToSeries(
   await placeLast(directory, file);
   context.printer().result(`${file}: ${format(header)}`, describe(file, header));
   if (keep === Infinity) return;
-  for (const last of await markLastOfLostClusters(directory)) context.stderr.write(`${last} ${IS_KEPT}\n`);
-  await removeOld(directory, keep);
+  await removeOld(directory, keep, (kept, why) =>
+    context.stderr.write(`${kept} ${why}. It is kept until you delete it\n`),
+  );
 }
 
 async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {

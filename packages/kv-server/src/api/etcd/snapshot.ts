@@ -52,7 +52,7 @@ export async function* snapshotOf(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const begun = await beginning;
   if (begun === null) throw etcdError('resourceExhausted', 'too many requests');
-  const { id, ...about } = begun;
+  const { id, index: _index, ...about } = begun;
   const all = createHash('sha256');
   const states = createHash('sha256');
   let length = 0;

@@ -19,6 +19,13 @@ const begunAnswer = z
     keys: z.int(),
     release: z.string(),
     cluster: z.string(),
+    identity: z
+      .string()
+      .optional()
+      .openapi({ description: 'Random id of the cluster, as in the list of members.' }),
+    index: z
+      .int()
+      .openapi({ description: 'Two backups of a cluster with the same index hold the same state.' }),
     possiblyStale: z
       .boolean()
       .openapi({ description: 'Whether the backup may lack writes that were acknowledged before it began.' }),

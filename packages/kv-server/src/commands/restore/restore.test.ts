@@ -1,4 +1,4 @@
-import { mkdir, readdir, symlink } from 'node:fs/promises';
+import { mkdir, readdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { BackupWriter } from '@seaworthy/client/backup';
@@ -178,4 +178,29 @@ it.each([
   for await (const chunk of machine.snapshot()) await writer.add(chunk);
   await writer.finish();
   expect(await run(file, '--verify')).toMatchObject({ code });
+});
+
+it("restore refuses a directory whose folder `restoring` is not a restore's, before it reads the backup", async () => {
+  const [target, folder] = [join(directory, 'new'), join(directory, 'new', 'restoring')];
+  await mkdir(folder, { recursive: true });
+  await writeFile(join(folder, 'monday.backup'), '');
+  const { code, formatted } = await run(
+    join(folder, 'monday.backup'),
+    '--node-id',
+    'n1',
+    '--data-dir',
+    target,
+  );
+  expect([code, formatted]).toEqual([EXIT.configuration, expect.stringContaining('has data already')]);
+  expect(await readdir(folder)).toEqual(['monday.backup']);
+});
+
+it('a backup names the identity of its cluster, and an index that every change raises', async () => {
+  const server = await start('n1');
+  const { identity } = await call(server, 'GET', 'members');
+  const first = await call(server, 'POST', 'backups');
+  await call(server, 'POST', 'leases', { ttlMs: 60_000 });
+  const second = await call(server, 'POST', 'backups');
+  expect(second).toMatchObject({ identity, revision: first['revision'] });
+  expect(second['index']).toBeGreaterThan(Number(first['index']));
 });
