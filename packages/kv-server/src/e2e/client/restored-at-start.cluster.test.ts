@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 
@@ -41,6 +41,7 @@ it('--restore-from starts a new cluster, and never replaces an existing cluster'
   expect(await n1.program.exited()).toBe(65);
   expect(await n2.status()).toBeNull();
 
+  await rm(file);
   await writeBackup(file);
   // Simulate a restore that was killed while it moved its files into place.
   await mkdir(join(n1.directory, 'restoring', 'wal'), { recursive: true });
