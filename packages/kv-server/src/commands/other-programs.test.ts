@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -96,6 +96,15 @@ describe("the server's tools", () => {
     }
     await expect(startServer({ nodeId: 'n1', clusterId, dataDirectory: directory })).rejects.toThrow(refusal);
     expect(files()).toEqual(before);
+  });
+
+  it('do not start a local cluster beside other files that have the name of a replaced node', async () => {
+    mkdirSync(join(root, 'n1.old'));
+    await writeFile(join(root, 'n1.old', 'notes'), 'mine');
+    // An invalid list of nodes ends the command too, so that no node starts if the check is missing.
+    await writeFile(join(root, 'cluster.json'), '');
+    expect(await up(['--data-dir', root])).toBe(EXIT.directory);
+    expect(errors).toContain('n1.old is not the data of a node');
   });
 
   it("do not restore a replica's backup", async () => {

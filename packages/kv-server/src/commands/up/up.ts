@@ -63,6 +63,13 @@ function prepareDirectory({ ephemeral, dataDirectory }: UpOptions): string {
 async function assertNoOtherProgram(directory: string): Promise<void> {
   const ofNodes = readdirSync(directory).filter((name) => /^n\d+(\.old)?$/.test(name));
   for (const name of ['.', ...ofNodes]) await assertServerDirectory(join(directory, name));
+  for (const name of ofNodes.filter((each) => each.endsWith('.old'))) {
+    const entries = readdirSync(join(directory, name));
+    if (entries.length > 0 && !entries.some((entry) => /^(?:identity|wal|lock|retired-.*)$/.test(entry)))
+      throw new Error(
+        `data-dir: ${join(directory, name)} is not the data of a node, and would be replaced; move it away`,
+      );
+  }
 }
 
 /** Reconciles the options with the `cluster.json` in `directory`, if there is one. */
