@@ -295,11 +295,10 @@ describe('the daemon', () => {
       expect(raw.headers.get('content-length')).toBe(String(Buffer.byteLength(value)));
       expect(await raw.text()).toBe(value);
     }
-    const warned = await fetch(`${url}/v1/kv/key?ttl=1`, { method: 'DELETE' });
-    expect(await warned.json()).toMatchObject({
-      warning: warned.headers.get('seaworthy-warning'),
-      succeeded: true,
-    });
+    const refused = await fetch(`${url}/v1/kv/key`, { method: 'DELETE', body: '{"version":1}' });
+    expect(await refused.json()).toMatchObject({ code: 'invalid_request' });
+    const deleted = await fetch(`${url}/v1/kv/key`, { method: 'DELETE', body: '{}' });
+    expect(await deleted.json()).toMatchObject({ succeeded: true });
   });
 
   it('answers health checks', async () => {

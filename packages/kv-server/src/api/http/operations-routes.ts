@@ -1,6 +1,7 @@
 import { z } from '@hono/zod-openapi';
 
 import { statusAnswer, type Check, type ServerStatus } from '../../health/status.ts';
+import { checked } from '../shared/input.ts';
 import { prefers } from './accept.ts';
 import { HttpError } from './http-error.ts';
 import type { Router } from './router.ts';
@@ -54,7 +55,8 @@ export function addOperationsRoutes(router: Router, operations: Operations): voi
       },
     },
     async ({ req }) => {
-      const status = await operations.status(req.query('hash') === 'true');
+      const { hash } = checked(statusQuery, req.query(), 'query');
+      const status = await operations.status(hash === 'true');
       if (status === null)
         throw new HttpError(
           'not_ready',

@@ -3,9 +3,9 @@ import type { Context } from 'hono';
 
 import { ApiError } from '../shared/api-error.ts';
 import { asHttpError, HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
-import { warnOfIgnoredQuery } from './ignored-query.ts';
 import { KEY_ROUTE, keyRouteOf, requireUnchangedPath } from './key-path.ts';
 import { errorBody } from './schemas.ts';
+import { declaresBody, refuseBody, refuseUnknownQuery } from './unknown-input.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
 
@@ -49,8 +49,9 @@ export class Router {
     });
     const handle: Handler = (context) => {
       requireUnchangedPath(context);
-      return context.req.url.includes('?')
-        ? warnOfIgnoredQuery(config, context, handler(context))
+      refuseUnknownQuery(config, context);
+      return config.request?.body === undefined && declaresBody(context)
+        ? refuseBody(context).then(() => handler(context))
         : handler(context);
     };
     this.app.on(config.method.toUpperCase(), honoPath(config.path), handle);

@@ -31,7 +31,6 @@ export const getQuery = z.strictObject({
   revision: positive.optional().openapi({ description: 'The key as it was at this revision of the store.' }),
 });
 
-/** Unknown parameters are ignored with a warning. */
 export const putQuery = z.object({
   lease: positive.optional().openapi({ description: 'The key is deleted when this lease ends.' }),
 });
@@ -92,9 +91,6 @@ export const writeAnswer = z
       description: 'delete: whether the key existed. cas: whether the value matched. Otherwise true.',
     }),
     revision,
-    warning: z.string().optional().openapi({
-      description: 'Names query parameters that were ignored, as does the header `Seaworthy-Warning`.',
-    }),
   })
   .openapi('WriteAnswer');
 

@@ -1,13 +1,17 @@
 import type { Context, Hono } from 'hono';
+import { z } from 'zod';
 
 import type { NodeReport } from '../../health/node-report.ts';
 import { callerIn } from '../http/dispatch.ts';
 import { markEndless } from '../http/endless-responses.ts';
 import { HttpError } from '../http/http-error.ts';
 import { streamHeaders } from '../http/stream-headers.ts';
+import { refuseUnknownQuery } from '../http/unknown-input.ts';
 import { MAX_UNREAD_BYTES, MAX_VIEWERS, type LiveFeed } from './live-feed.ts';
 import { livePage } from './live-page.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
+
+const LOOK_ROUTE = { path: '/v1/look', request: { query: z.object({ since: z.string() }) } };
 
 /** The routes of the live page, its feed, and this node's report. */
 export function addLiveRoutes(
@@ -20,9 +24,13 @@ export function addLiveRoutes(
     feed.prepare();
     return new Response(html, { headers });
   });
-  app.get('/v1/live', (context) => streamTo(context, feed));
-  app.get('/v1/look', ({ req }) => {
-    const since = Number(req.query('since') ?? 0);
+  app.get('/v1/live', (context) => {
+    refuseUnknownQuery({ path: '/v1/live' }, context);
+    return streamTo(context, feed);
+  });
+  app.get('/v1/look', (context) => {
+    refuseUnknownQuery(LOOK_ROUTE, context);
+    const since = Number(context.req.query('since') ?? 0);
     if (!Number.isSafeInteger(since)) throw new HttpError('invalid_request', 'expected since to be a number');
     return Response.json(look(since));
   });
