@@ -1,18 +1,9 @@
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 
 import type { Client } from './client.ts';
 import { createClient } from './connect.ts';
-import { clientOptionsOf, resolveOptions, type ClientOptions } from './options.ts';
+import { clientOptionsOf, type ClientOptions } from './options.ts';
 import { World } from './testing/world.test.support.ts';
-
-it('a client warns if TLS is configured but an endpoint does not use it', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
-  onTestFinished(() => warn.mockRestore());
-  resolveOptions({ endpoints: 'http://a:1' });
-  resolveOptions({ endpoints: 'b:1,https://c:1', tls: {} });
-  resolveOptions({ endpoints: 'd:1,http://e:1', tls: {} });
-  expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('for http://e:1;')]);
-});
 
 const refusal = (text: string): unknown =>
   expect.objectContaining({
@@ -110,15 +101,27 @@ describe('an unknown option', () => {
 describe('the arguments of a client', () => {
   it.each([
     [undefined, ['http://127.0.0.1:7400']],
-    ['a:1, https://b:2/', ['http://a:1', 'https://b:2']],
+    ['a:1, https://b:2/', ['https://a:1', 'https://b:2']],
     [
       ['a:1', new URL('https://b')],
-      ['http://a:1', 'https://b:443'],
+      ['https://a:1', 'https://b:443'],
     ],
+    ['HTTPS://u:p@a:1,b:2', ['https://a:1', 'https://b:2']],
     ['http://u:p@a:1,b:2', ['http://a:1', 'http://b:2']],
   ])('may be the URL %s', async (url, endpoints) => {
     await using kv = createClient(url, { timeoutMs: 5 });
     expect(kv.endpoints).toEqual(endpoints);
+  });
+
+  it('never lead a client that uses TLS to an endpoint without it', async () => {
+    const message = /http:\/\/b:2 has no TLS/;
+    expect(() => createClient('https://a:1,http://b:2')).toThrow(message);
+    expect(() => createClient('http://b:2', { tls: {} })).toThrow(message);
+    await using kv = createClient('https://127.0.0.1:1', { timeoutMs: 5 });
+    await expect(kv.status('http://b:2')).rejects.toThrow(message);
+    await expect(kv.get('k', { consistency: 'serializable', endpoint: 'http://b:2' })).rejects.toThrow(
+      message,
+    );
   });
 
   it.each([

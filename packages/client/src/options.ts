@@ -5,7 +5,7 @@ import { checkInterceptors, type ClientInterceptor } from './system/interceptor.
 import type { Backoff } from './system/backoff.ts';
 import { systemClock } from './system/clock.ts';
 import { isClusterUrl, parseClusterUrl, type ClusterUrl } from './system/cluster-url.ts';
-import { parseEndpoints, type Endpoint, type Scheme } from './system/endpoint.ts';
+import { parseEndpoints, schemeOfAll, type Endpoint, type Scheme } from './system/endpoint.ts';
 import { jsonFetcher } from './system/fetch-json.ts';
 import type {
   ClientClock,
@@ -19,18 +19,17 @@ import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
 import { ANY, FLAG, optionsCheck, type Rules } from './system/check-options.ts';
-import { warn } from './system/warn.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
   /**
    * Servers of one cluster, as `host:port` or `http://host:port`, in a list or separated by commas. One server is
-   * enough.
+   * enough. If one begins with `https://`, all use TLS, and `http://` is refused.
    */
   readonly endpoints: readonly string[] | string;
   /** Another name for `user`. */
   readonly username?: string | undefined;
-  /** The TLS options. With them, endpoints without a scheme use `https://`. */
+  /** The TLS options. With them, all endpoints use TLS, and `http://` is refused. */
   readonly tls?: ClientTlsOptions | undefined;
   /**
    * How long a call may take, retries included; Infinity for no limit. Default: 5000, and up to two minutes while a slow
@@ -197,16 +196,12 @@ export function resolveOptions(options: ClientOptions): Settings {
   const maxPending = options.maxPending ?? 65_536;
   if (!Number.isSafeInteger(maxPending) || maxPending < 1)
     throw invalidArgument(`expected maxPending to be a whole number from 1, got ${maxPending}`);
-  const scheme = options.tls === undefined ? 'http' : 'https';
   const security = securityOf(options);
   const requestJson = platform.jsonRequests(security);
-  const endpoints = parseEndpoints(options.endpoints, scheme);
-  const plain = scheme === 'https' ? endpoints.filter((it) => it.startsWith('http:')) : [];
-  if (plain.length > 0)
-    warn('SEAWORTHY_NO_TLS', `TLS is not used for ${plain.join(', ')}; leave out http:// to use it`);
+  const endpoints = parseEndpoints(options.endpoints, options.tls !== undefined);
   return {
     endpoints,
-    scheme,
+    scheme: schemeOfAll(endpoints),
     timeoutMs: checkTimeout(options.timeoutMs ?? 5000),
     extensions: options.timeoutMs === undefined ? MAX_EXTENSIONS : 0,
     attemptTimeoutMs: checkMs('attemptTimeoutMs', options.attemptTimeoutMs ?? 1000),

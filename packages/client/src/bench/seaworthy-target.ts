@@ -11,7 +11,7 @@ import { LoadError, type Done, type LoadConnection, type LoadTarget, type Operat
  * serializable reads to successive servers.
  */
 export function seaworthyTarget(options: ClientOptions): LoadTarget {
-  const endpoints = parseEndpoints(options.endpoints, options.tls === undefined ? 'http' : 'https');
+  const endpoints = parseEndpoints(options.endpoints, options.tls !== undefined);
   let opened = 0;
   return {
     open: async (signal) => {

@@ -177,8 +177,9 @@ it('a failed release of a lock does not hide the error of the work that was done
 
 it('a client that was given only TLS endpoints follows no unencrypted address', () => {
   const options = { discover: true, endpoints: ['https://a:1'] };
-  expect(['http://b:1', 'https://b:1'].map((url) => namedEndpoint(url, options))).toEqual([
+  expect(['http://b:1', 'https://b:1', 'b:1'].map((url) => namedEndpoint(url, options))).toEqual([
     undefined,
+    'https://b:1',
     'https://b:1',
   ]);
 });

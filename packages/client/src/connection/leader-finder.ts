@@ -1,6 +1,6 @@
 import { isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { backoffDelay, type Backoff } from '../system/backoff.ts';
-import { isDowngrade, parseEndpoint, type Endpoint } from '../system/endpoint.ts';
+import { parseEndpoint, schemeOfAll, type Endpoint } from '../system/endpoint.ts';
 import type { Cancel, ClientPorts } from '../system/ports.ts';
 import type { Welcome } from '../wire/index.ts';
 import type { AddressBook } from './address-book.ts';
@@ -48,11 +48,11 @@ export function namedEndpoint(
 ): Endpoint | undefined {
   if (url === null || url === undefined) return undefined;
   try {
-    const endpoint = parseEndpoint(url);
-    if (endpoints.includes(endpoint)) return endpoint;
-    return discover && !isDowngrade(endpoint, endpoints) ? endpoint : undefined;
+    const endpoint = parseEndpoint(url, schemeOfAll(endpoints));
+    return discover || endpoints.includes(endpoint) ? endpoint : undefined;
   } catch {
-    return undefined; // A server's mistake about another server's address is no reason to fail.
+    // The address is malformed, or lacks the TLS that this client uses. Neither is a reason to fail.
+    return undefined;
   }
 }
 

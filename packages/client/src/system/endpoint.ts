@@ -9,8 +9,8 @@ const FORM = /^(?:(https?):\/\/)?(\[[0-9a-f:.]+\]|[a-z0-9._-]+):(\d{1,5})\/?$/i;
 export type Scheme = 'http' | 'https';
 
 /**
- * Parses `host:port`, `http://host:port` or `https://host:port`. An address without a scheme gets `scheme`. An
- * `https://` address uses TLS.
+ * Parses `host:port`, `http://host:port` or `https://host:port`. An address without a scheme gets `scheme`. If that is
+ * `https`, an `http://` address is refused, because the client would send its credentials there unencrypted.
  */
 export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
   const match = FORM.exec(text.trim());
@@ -26,7 +26,15 @@ export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
       `expected an endpoint as host:port or http://host:port, got ${JSON.stringify(text)}`,
     );
   }
+  if (scheme === 'https' && schemeOf(endpoint) === 'http')
+    throw invalidArgument(
+      `${endpoint} has no TLS, although an https:// endpoint or the TLS options ask for it; leave out http://`,
+    );
   return endpoint;
+}
+
+function schemeOf(url: string): Scheme {
+  return /^\s*https:/i.test(url) ? 'https' : 'http';
 }
 
 /** Parses a node's peer address: `host:port` without a scheme, because peers do not speak HTTP. */
@@ -43,9 +51,9 @@ export function parsePeerAddress(text: unknown): string {
 
 /**
  * Parses endpoints that are given as an array or separated by commas. At least one endpoint is required, and duplicates
- * are removed.
+ * are removed. All endpoints use TLS if `hasTlsOptions` is set or one of them begins with `https://`.
  */
-export function parseEndpoints(endpoints: readonly string[] | string, scheme?: Scheme): Endpoint[] {
+export function parseEndpoints(endpoints: readonly string[] | string, hasTlsOptions = false): Endpoint[] {
   const texts = typeof endpoints === 'string' ? [endpoints] : endpoints;
   const parts = texts.flatMap((text) => {
     if (typeof text !== 'string') throw invalidArgument('expected endpoints to be strings');
@@ -54,6 +62,7 @@ export function parseEndpoints(endpoints: readonly string[] | string, scheme?: S
     return text.split(',').filter((part) => part.trim() !== '');
   });
   if (parts.length === 0) throw invalidArgument('expected at least one endpoint, such as 127.0.0.1:7400');
+  const scheme = hasTlsOptions || parts.some((part) => schemeOf(part) === 'https') ? 'https' : 'http';
   return [...new Set(parts.map((part) => parseEndpoint(part, scheme)))];
 }
 
@@ -68,10 +77,14 @@ export function statusUrl(endpoint: Endpoint): string {
 }
 
 /**
- * Whether an address that a server advertised lacks TLS although all of `endpoints` use it. The client avoids such an
+ * Whether an address that a server advertised lacks TLS although `endpoints` use it. The client avoids such an
  * address, so that it does not send its credentials unencrypted.
  */
 export function isDowngrade(url: string, endpoints: readonly Endpoint[]): boolean {
-  const isTls = (text: string): boolean => text.startsWith('https:');
-  return !isTls(url) && endpoints.every(isTls);
+  return schemeOf(url) === 'http' && schemeOfAll(endpoints) === 'https';
+}
+
+/** The scheme that the endpoints of one client share. */
+export function schemeOfAll(endpoints: readonly Endpoint[]): Scheme {
+  return endpoints.some((endpoint) => schemeOf(endpoint) === 'https') ? 'https' : 'http';
 }

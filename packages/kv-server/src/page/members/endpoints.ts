@@ -14,7 +14,9 @@ export function endpointsOf(
     const urls = members.flatMap(
       ({ clientUrl }) => /^https?:\/\/[\w.:[\]-]+$/.exec(clientUrl ?? '')?.[0] ?? [],
     );
-    return urls.join(',') || 'HOST:7400';
+    // The client refuses a list that mixes both schemes, as the members do while TLS is being turned on.
+    const secure = urls.filter((url) => url.startsWith('https:'));
+    return (secure.length > 0 ? secure : urls).join(',') || 'HOST:7400';
   }
   const isTls = page.protocol === 'https:';
   return `${isTls ? 'https://' : ''}${page.hostname}:${page.port || (isTls ? 443 : 80)}`;
