@@ -1,4 +1,6 @@
+import { SeaworthyError } from '../errors.ts';
 import { binaryString } from '../util/byte-strings.ts';
+import { findRoundedNumber } from '../util/json-numbers.ts';
 import type { KeyState } from '../wire/index.ts';
 import type { KeyValue } from './key-value.ts';
 import type { ReadValue, Schema } from './single-results.ts';
@@ -20,8 +22,15 @@ export function textOf(bytes: Uint8Array): string {
   return decoder.decode(bytes);
 }
 
+/** Throws `invalid_value` instead of rounding a number, which the caller might then use or write back. */
 export function parseJson<Value>(text: string, schema: Schema<Value> | undefined): Value {
   const parsed: unknown = JSON.parse(text.startsWith('\uFEFF') ? text.slice(1) : text);
+  const rounded = findRoundedNumber(text);
+  if (rounded !== undefined)
+    throw new SeaworthyError(
+      'invalid_value',
+      `JavaScript would round the number ${rounded.slice(0, 40)}; store it as a string, or read the item's text without a schema`,
+    );
   return schema === undefined ? (parsed as Value) : schema.parse(parsed);
 }
 

@@ -1,4 +1,4 @@
-import { invalidArgument, messageOf, SeaworthyError, type ValueIssue } from '../errors.ts';
+import { invalidArgument, isSeaworthyError, messageOf, SeaworthyError, type ValueIssue } from '../errors.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import { asItem, isExact, parseJson, textOf, type WrittenValue } from '../keys/plain-item.ts';
 import type { ReadValue } from '../keys/single-results.ts';
@@ -93,7 +93,7 @@ export class JsonCodec<Input, Output> {
     try {
       return this.#validate(parseJson(text, undefined));
     } catch (error) {
-      return failure(`it is not JSON: ${messageOf(error)}`);
+      return failure(isSeaworthyError(error) ? error.message : `it is not JSON: ${messageOf(error)}`);
     }
   }
 

@@ -1,9 +1,8 @@
+import { isExactNumber } from '../../util/json-numbers.ts';
 import { UsageError } from '../io.ts';
 import { quoted } from '../output/safe-text.ts';
 
 const MAX_DEPTH = 128;
-/** A double preserves any decimal number with up to this many significant digits. */
-const EXACT_DIGITS = 15;
 const [TAB, LINE_FEED, RETURN, SPACE, QUOTE, BACKSLASH] = [0x09, 0x0a, 0x0d, 0x20, 0x22, 0x5c];
 const NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 const WORDS = new Map([
@@ -135,7 +134,7 @@ export class JsonReader {
     if (!WORDS.has(text) && !NUMBER.test(text)) throw this.#unexpected('a value');
     this.#at = end;
     if (WORDS.has(text)) return WORDS.get(text);
-    if (this.#exactNumbers && !isExact(text))
+    if (this.#exactNumbers && !isExactNumber(text))
       throw new UsageError(`line ${this.#line}: the number ${text} would lose digits`);
     return Number(text);
   }
@@ -172,14 +171,4 @@ export class JsonReader {
   #invalid(why: string): UsageError {
     return new UsageError(`line ${this.#line} is not valid JSON: ${why}`);
   }
-}
-
-function isExact(text: string): boolean {
-  const number = Number(text);
-  const digits = text
-    .replace(/[eE].*/, '')
-    .replace(/[.-]/g, '')
-    .replace(/^0+|0+$/g, '');
-  if (digits === '' || String(number) === text) return true;
-  return digits.length <= EXACT_DIGITS && Number.isFinite(number) && number !== 0;
 }

@@ -232,3 +232,18 @@ describe('a typed scope', () => {
     expectTypeOf(neverRun).toBeFunction();
   });
 });
+
+it('a number that JavaScript would round is refused, and never written back', async () => {
+  const plain = newScope();
+  const text = '{"id":1234567890123456789,"visits":1}';
+  await plain.put('ada', text);
+  const users = plain.scope('', { schema: z.looseObject({ visits: z.number() }) });
+  const visit = users.transaction(async (tx) => {
+    const { value } = (await tx.get('ada'))!;
+    tx.put('ada', { ...value, visits: value.visits + 1 });
+  });
+  await expect(visit).rejects.toMatchObject({ code: 'invalid_value', key: 'ada' });
+  const item = await plain.get('ada');
+  expect(item?.text).toBe(text);
+  expect(() => item?.json()).toThrow(/round the number 1234567890123456789; store it as a string/);
+});
