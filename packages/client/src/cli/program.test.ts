@@ -46,7 +46,7 @@ describe('the commands', () => {
   });
 
   it('say when there is no such key', async () => {
-    expect(await cli('get', 'k')).toMatchObject({ code: 3, stdout: '(no key "k")\n' });
+    expect(await cli('get', 'k')).toMatchObject({ code: 3, stdout: '', stderr: '(no key "k")\n' });
     expect(await cli('--json', 'get', 'k')).toMatchObject({ code: 3, stdout: '{"key":"k","value":null}\n' });
   });
 
@@ -283,13 +283,12 @@ describe('the prompt, fed from a pipe', () => {
       'get nothing',
       'del greeting',
     );
-    expect(stderr).toBe('');
+    expect(stderr).toBe('(no key "nothing")\n');
     expect(stdout.split('\n')).toEqual([
       'ok, revision 1',
       'hello, world',
       'ok, revision 2',
       'bye',
-      '(no key "nothing")',
       'deleted, revision 3',
       '',
     ]);

@@ -104,12 +104,7 @@ async function get(context: CommandContext, key: string, flags: GetFlags): Promi
     context.printer().value(key, state, raw);
     return;
   }
-  const printer = context.printer();
-  if (printer.json) printer.result('', { key, value: null });
-  // Print the notice on standard error, because standard output may be redirected to a file that should hold only the
-  // value.
-  else if (raw === true) context.stderr.write(`(no key ${quoted(key)})\n`);
-  else printer.result(`(no key ${quoted(key)})`, {});
+  context.printer().remark(`(no key ${quoted(key)})`, { key, value: null });
   context.exit(EXIT.no);
 }
 

@@ -145,6 +145,6 @@ function report(context: CommandContext, { lease, ttlMs, leftMs, keys }: LeaseSt
 }
 
 function reportMissing(context: CommandContext, lease: number): void {
-  context.printer().result(`(no lease ${lease})`, { lease, ttlMs: 0, leftMs: 0, keys: [] });
+  context.printer().remark(`(no lease ${lease})`, { lease, ttlMs: 0, leftMs: 0, keys: [] });
   context.exit(EXIT.no);
 }

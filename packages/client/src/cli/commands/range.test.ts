@@ -128,7 +128,8 @@ describe('the other commands for ranges and revisions', () => {
     expect(await kv.out('get', 'k', '--revision', '1')).toBe('old\n');
     expect(await kv.cli('get', 'k0', '--revision', '2')).toMatchObject({
       code: 3,
-      stdout: '(no key "k0")\n',
+      stdout: '',
+      stderr: '(no key "k0")\n',
     });
     await kv.out('compact', '2');
     expect((await kv.cli('get', 'k', '--revision', '1')).stderr).toMatch(/\(compacted\)/);

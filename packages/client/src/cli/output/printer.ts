@@ -20,6 +20,15 @@ export class Printer {
     this.#io.stdout.write(`${this.json ? toJson(object) : words}\n`);
   }
 
+  /**
+   * Says that there is no result. The words go to standard error, because a script would take them for the result. JSON
+   * cannot be misread, and stays on standard output.
+   */
+  remark(words: string, object: object): void {
+    if (this.json) this.result(words, object);
+    else this.#io.stderr.write(`${words}\n`);
+  }
+
   /** Prints one of many results, with backpressure: resolves once standard output can take more. */
   async line(words: () => string, object: () => object, signal?: AbortSignal): Promise<void> {
     const { stdout } = this.#io;
