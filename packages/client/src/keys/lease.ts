@@ -172,6 +172,11 @@ export class Lease implements AsyncDisposable {
     lease.#replaced.throwIfAborted();
   }
 
+  /** @internal For how long the lease is certain to last, unless it is revoked. */
+  static leftMs(lease: Lease): number {
+    return lease.#leftMs;
+  }
+
   /** Aborted when the lease has ended, or may have, without having been released. */
   get signal(): AbortSignal {
     return this.#lost.signal;

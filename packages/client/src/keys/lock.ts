@@ -71,6 +71,11 @@ export class Lock implements AsyncDisposable {
     return await Lock.#take(queue, { ...options, ...rest() }, false);
   }
 
+  /** @internal */
+  static leaseOf(lock: Lock): Lease {
+    return lock.#lease;
+  }
+
   /** `timeoutMs` limits the whole call. Without it, each request has the client's default. */
   static async #take(queue: LockQueue, options: LockOptions, waits: boolean): Promise<Lock | null> {
     const { backend, encoding } = queue;

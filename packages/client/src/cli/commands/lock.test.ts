@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
@@ -29,6 +29,14 @@ const script = (before: string, after = ''): readonly string[] => [
 const begun = () => until('the command to start', () => existsSync(join(folder, 'begun')));
 const WAIT = 'while :; do sleep 0.01; done';
 
+function isRunning(stat: string): boolean {
+  try {
+    return !readFileSync(stat, 'latin1').includes(') Z ');
+  } catch {
+    return false;
+  }
+}
+
 /** Gives the command's client a clock that only the test advances, so that a busy machine does not end its lease. */
 function stopClock(): VirtualClock {
   const clock = new VirtualClock();
@@ -47,7 +55,11 @@ describe('lease', () => {
     expect(await kv.out('lease', 'list')).toBe('1\n');
     expect(await kv.out('lease', 'revoke', '1')).toBe('lease 1 ended, 1 key deleted\n');
     for (const command of ['renew', 'show', 'revoke', 'keep'])
-      expect(await kv.cli('lease', command, '1')).toMatchObject({ code: 3, stdout: '(no lease 1)\n' });
+      expect(await kv.cli('lease', command, '1')).toMatchObject({
+        code: 3,
+        stdout: '',
+        stderr: '(no lease 1)\n',
+      });
     expect((await kv.cli('put', '--lease', '1', 'a', 'x')).stderr).toMatch(/\(lease_not_found\)/);
   });
 
@@ -129,6 +141,35 @@ describe('lock', () => {
     expect(code).toBe(1);
     expect(stderr).toMatch(/no longer holding jobs: .*\(lease_not_found\)\n$/);
   });
+
+  it.runIf(process.platform === 'linux').each([300, 10_000])(
+    'has ended a command that ignores SIGTERM, and its child, before a lease of %d ms can end',
+    async (ttlMs) => {
+      const clock = stopClock();
+      const [told, childId] = [join(folder, 'told'), join(folder, 'child')];
+      const before = `trap "" TERM; sleep 60 & echo $! > ${childId}; trap ": > ${told}" TERM`;
+      const ended = kv.cli(
+        'lock',
+        'jobs',
+        '--ttl',
+        `${ttlMs}ms`,
+        '--',
+        ...script(`exec 2>/dev/null; ${before}`, WAIT),
+      );
+      await begun();
+      kv.server.onRequest = () => undefined;
+      await clock.advance(0.75 * ttlMs);
+      await until('the command to get SIGTERM', () => existsSync(told));
+      await clock.advance(0.2 * ttlMs);
+      const stat = `/proc/${readFileSync(childId, 'utf8').trim()}/stat`;
+      await until('the child to end', () => !isRunning(stat));
+      await clock.advance(ttlMs + 5000);
+      expect(await ended).toMatchObject({
+        code: 1,
+        stderr: expect.stringMatching(/no longer holding jobs/) as string,
+      });
+    },
+  );
 
   it('reports a command that cannot be run, and releases the lock', async () => {
     const missing = await kv.cli('lock', 'jobs', '--', join(folder, 'none'));
@@ -255,7 +296,7 @@ it('lock --timeout 0 runs the command if the lock is free, and exits with 3 if i
   const end = join(folder, 'end');
   const holder = kv.cli('lock', 'job', '--', ...script('', `until [ -e ${end} ]; do sleep 0.01; done`));
   await begun();
-  expect(await attempt()).toMatchObject({ code: 3, stdout: expect.stringContaining('is taken') as string });
+  expect(await attempt()).toMatchObject({ code: 3, stdout: '', stderr: '"job" is taken\n' });
   writeFileSync(end, '');
   await holder;
   expect((await kv.cli('get', '--timeout', '0', 'k')).code).toBe(2);

@@ -2,13 +2,17 @@ import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { messageOf, SeaworthyError } from '../../errors.ts';
 import type { KeyValue } from '../../keys/key-value.ts';
-import type { Lock, LockOptions } from '../../keys/lock.ts';
+import { Lease } from '../../keys/lease.ts';
+import { Lock, type LockOptions } from '../../keys/lock.ts';
+import { systemClock } from '../../system/clock.ts';
+import { linkSignals } from '../../util/abort.ts';
 import { untilInterrupted } from '../interruption.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { describeBytes } from '../output/printer.ts';
 import { inLine, printable, quoted } from '../output/safe-text.ts';
 import { TerminalLine } from '../output/terminal-line.ts';
 import { exitCodeOf, reachesChildren } from '../signals.ts';
+import { leaseDeadlines } from '../subprocess/lease-deadlines.ts';
 import { SpawnError, supervise } from '../subprocess/supervise.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
@@ -30,7 +34,7 @@ export function addLockCommands(program: Command, context: CommandContext): void
     .addHelpText(
       'after',
       '\nWaits until the lock is free or --timeout has passed. The command gets SEAWORTHY_LOCK_KEY and\n' +
-        'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder.\nThe command is stopped if the lock is lost.\n' +
+        'SEAWORTHY_LOCK_TOKEN, a number that is higher for every later holder.\nThe command is stopped before the lock can expire, and if the lock is lost.\n' +
         'The lock is freed when the command and all processes that it started have ended.\n' +
         '\nExit codes: the exit code of the command; 126 or 127 if it cannot be run;\n1 if the lock was not acquired, or was lost; 130 if interrupted.\n' +
         'With --timeout 0 it does not wait, and exits with 3 if the lock is taken.',
@@ -69,18 +73,47 @@ async function lock(
       await hold(context, name, held, 'holding', 'releases it');
       return;
     }
-    const { key, token, signal: lost } = held.lock;
+    context.exit(await runHolding(context, name, held, command, args));
+  });
+}
+
+/** Runs the command, and stops it early enough that it has ended before another client can get the lock. */
+async function runHolding(
+  context: CommandContext,
+  name: string,
+  held: Held,
+  command: string,
+  args: readonly string[],
+): Promise<number> {
+  const { key, token } = held.lock;
+  const lease = Lock.leaseOf(held.lock);
+  const deadlines = leaseDeadlines(systemClock, lease.ttlMs, () => Lease.leftMs(lease));
+  const { signal: lost, unlink } = linkSignals(held.lock.signal, deadlines.terminate);
+  const checkStillHeld = (): void => {
+    checkNotLost(held.lock, `no longer holding ${name}`);
+    if (deadlines.terminate.aborted)
+      throw new SeaworthyError(
+        'lease_not_found',
+        `no longer holding ${name}: its lease could not be renewed in time; a longer --ttl outlasts longer outages`,
+      );
+  };
+  try {
+    checkStillHeld();
     const code = await supervise(command, args, {
       env: { ...process.env, SEAWORTHY_LOCK_KEY: key, SEAWORTHY_LOCK_TOKEN: String(token) },
       ownsTerminal: context.ownsTerminal,
       lost,
+      overdue: deadlines.kill,
       onStart: (forward) => {
         held.receive = (signal) => forward(signal, context.ownsTerminal && reachesChildren(signal));
       },
     });
-    checkNotLost(held.lock, `no longer holding ${name}`);
-    context.exit(code);
-  });
+    checkStillHeld();
+    return code;
+  } finally {
+    deadlines.cancel();
+    unlink();
+  }
 }
 
 async function elect(
@@ -129,7 +162,7 @@ async function withLock(
     const lock = await acquire(context, name, { ...options, signal: stop.signal });
     line.clear();
     if (lock === null) {
-      context.printer().result(`${quoted(name)} is taken`, { name, taken: true });
+      context.printer().remark(`${quoted(name)} is taken`, { name, taken: true });
       context.exit(EXIT.no);
       return;
     }

@@ -3,14 +3,16 @@ import { randomUUID } from 'node:crypto';
 import { closeSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 
+import { onAbort } from '../../util/abort.ts';
 import { exitCodeOf } from '../signals.ts';
+import { GRACE_MS } from './lease-deadlines.ts';
 import { MARKER_DESCRIPTOR, openMarkerFile } from './marker-file.ts';
 import { ProcessTree } from './process-tree.ts';
 import { killWindowsTree, windowsLaunch, type Launch } from './windows.ts';
 
-/** The time between SIGTERM and SIGKILL. */
-const GRACE_MS = 5_000;
 const POLL_MS = 100;
+/** SIGKILL is repeated at this interval, because a process may fork between the scan and the signal. */
+const KILL_AGAIN_MS = 10;
 /**
  * The scan interval while the command runs: a process that clears its environment and closes its
  * files can be found only through a living parent.
@@ -41,8 +43,10 @@ export interface SuperviseOptions {
    * descendants.
    */
   readonly ownsTerminal: boolean;
-  /** When aborted, the command and its descendants are terminated. */
+  /** When aborted, the command and its descendants get SIGTERM, and after `graceMs` SIGKILL. */
   readonly lost: AbortSignal;
+  /** When aborted, they get SIGKILL at once. */
+  readonly overdue?: AbortSignal;
   /**
    * Receives a function that forwards signals to the command. `hasArrived` means that the terminal has already sent the
    * signal to the command.
@@ -61,7 +65,7 @@ export interface SuperviseOptions {
 export async function supervise(
   command: string,
   args: readonly string[],
-  { env, ownsTerminal, lost, onStart, graceMs = GRACE_MS }: SuperviseOptions,
+  { env, ownsTerminal, lost, overdue, onStart, graceMs = GRACE_MS }: SuperviseOptions,
 ): Promise<number> {
   const owner = randomUUID();
   const marker = openMarkerFile(`seaworthy-lock-${owner}`);
@@ -97,12 +101,17 @@ export async function supervise(
     if (ids.length > 0) for (const id of ids) kill(id, signal);
     else send(signal);
   };
+  let grace: NodeJS.Timeout | undefined;
   let killing: NodeJS.Timeout | undefined;
-  const end = (): void => {
+  const killAll = (): void => {
     if (killing !== undefined) return;
+    killing = setInterval(() => sendAll('SIGKILL'), KILL_AGAIN_MS);
+    sendAll('SIGKILL');
+  };
+  const end = (): void => {
+    if (grace !== undefined) return;
+    grace = setTimeout(killAll, graceMs);
     sendAll('SIGTERM');
-    // Repeated, because a process may fork between the scan and the signal.
-    killing = setInterval(() => sendAll('SIGKILL'), graceMs);
   };
   const ended = new Promise<number>((resolve, reject) => {
     child.on('error', (error) => {
@@ -120,8 +129,9 @@ export async function supervise(
     tree.scan();
     if (!hasArrived) send(signal);
   });
-  lost.addEventListener('abort', end, { once: true });
+  const unlinks = [onAbort(lost, end), overdue && onAbort(overdue, killAll)];
   if (lost.aborted) end();
+  if (overdue?.aborted === true) killAll();
   try {
     const code = await ended;
     while (tree.scan().length > 0) {
@@ -130,7 +140,8 @@ export async function supervise(
     }
     return code;
   } finally {
-    lost.removeEventListener('abort', end);
+    for (const unlink of unlinks) unlink?.();
+    clearTimeout(grace);
     clearInterval(tracking);
     clearInterval(killing);
   }
