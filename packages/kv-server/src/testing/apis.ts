@@ -1,4 +1,5 @@
 import { connect, type Socket } from 'node:net';
+import { given } from '@seaworthy/replica/internal';
 
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
@@ -18,7 +19,7 @@ import { NativeApi } from '../api/native/native-api.ts';
 import { INITIAL_SETTINGS } from '../machine/entries/settings.ts';
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { KvService } from '../service/kv-service.ts';
-import type { KvServiceOptions } from '../service/service-options.ts';
+import { type KvServiceOptions, OPTION_NAMES } from '../service/service-options.ts';
 import { FakeNode } from './fake-node.ts';
 import { testClock } from './test-clock.ts';
 
@@ -41,7 +42,7 @@ export async function openApis(
     limits: DEFAULT_LIMITS,
     settings: INITIAL_SETTINGS,
     findUrl: (id) => `http://${id}:7400`,
-    ...options,
+    ...given(options, Object.keys(OPTION_NAMES) as (keyof KvServiceOptions)[]),
   });
   service.attach(node);
   const idle = new VirtualClock();

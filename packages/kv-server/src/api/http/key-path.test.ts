@@ -52,7 +52,7 @@ describe('a key with slashes in a path', () => {
     const { call, node } = setUp();
     node.raiseLevel();
     node.error = notLeader('n2');
-    const { headers } = await call('PUT', '/v1/kv//a/b?ttl=5', { value: 'x' });
-    expect(headers.get('location')).toBe('http://two:7400/v1/kv//a/b?ttl=5');
+    const { headers } = await call('PUT', '/v1/kv//a/b?lease=5', { value: 'x' });
+    expect(headers.get('location')).toBe('http://two:7400/v1/kv//a/b?lease=5');
   });
 });
