@@ -17,6 +17,11 @@
 {{- if not (or .Values.auth.enabled (and $tls.requireClientCert (not $tls.optional)) $isInsecure) -}}
 {{- fail "without access control, every pod can read and change all data. Set auth.enabled=true, after which clients must log in, or options.insecure=true if the network is trusted" -}}
 {{- end -}}
+{{- /* No client can know a password that an upgrade generates, so all of them would be locked out. */ -}}
+{{- $name := include "seaworthy.name" . -}}
+{{- if and .Values.auth.enabled (not .Values.auth.existingSecret) (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) (not (lookup "v1" "Secret" .Release.Namespace (printf "%s-root" $name))) -}}
+{{- fail "this upgrade turns access control on, and would lock out the clients. Give them a password for root, and set auth.existingSecret to a Secret with it; or set auth.enabled=false,options.insecure=true if the network is trusted" -}}
+{{- end -}}
 {{- $restore := .Values.restore -}}
 {{- if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
 {{- fail "a restore requires both restore.volume and restore.file" -}}

@@ -82,12 +82,16 @@ export class Release {
     return this.run('bash', ['-euo', 'pipefail', '-c', script]);
   }
 
-  async install(values = {}) {
+  async beginInstall(values) {
     const { repository, current } = this.images;
     // Five pods with the chart's default CPU request would not fit on two cores.
     const defaults = { image: { repository, tag: current }, resources: { requests: { cpu: '50m' } } };
     const input = JSON.stringify({ ...defaults, ...values });
     await this.run('helm', ['install', NAME, 'docker/chart', '-f', '-'], input);
+  }
+
+  async install(values = {}) {
+    await this.beginInstall(values);
     await this.untilHealthy();
   }
 

@@ -6,10 +6,11 @@ import { withClient } from '../runner/clients.mjs';
 import { provideVolumes } from '../runner/volumes.mjs';
 import { waitFor } from '../runner/wait.mjs';
 
-/** Runs the commands under a heading of docs/operating/kubernetes.md, with this run's image and namespace. */
-async function runSection(release, heading, variables = '') {
+/** Runs a block of commands under a heading of docs/operating/kubernetes.md, with this run's image and namespace. */
+async function runSection(release, heading, { variables = '', block = 0 } = {}) {
   const sections = (await readFile('kubernetes.md', 'utf8')).split('\n## ');
-  const [, commands] = /```sh\n(.*?)```/s.exec(sections.find((text) => text.startsWith(`${heading}\n`)));
+  const section = sections.find((text) => text.startsWith(`${heading}\n`));
+  const [, commands] = [...section.matchAll(/```sh\n(.*?)```/gs)][block];
   const { repository, current: tag } = release.images;
   const values = { image: { repository, tag }, resources: { requests: { cpu: '50m' } } };
   await writeFile(join(release.directory, 'run.json'), JSON.stringify(values));
@@ -28,18 +29,23 @@ async function keysOf(kv) {
   return keys;
 }
 
+async function assertLoginRequired(release) {
+  const { endpoints } = await release.clientOptions();
+  await assert.rejects(
+    withClient({ endpoints }, (kv) => kv.put('anonymous', '')),
+    { code: 'unauthenticated' },
+  );
+}
+
 export const rootUser = {
   name: 'root-user',
   promises: ['available'],
   async run(release) {
     assert.match(await runSection(release, 'Install'), /leader/);
     await release.startWriter();
-    const { endpoints, password } = await release.clientOptions();
+    const { password } = await release.clientOptions();
     assert.equal(await runSection(release, 'The root user'), password);
-    await assert.rejects(
-      withClient({ endpoints }, (kv) => kv.put('anonymous', '')),
-      { code: 'unauthenticated' },
-    );
+    await assertLoginRequired(release);
 
     const secrets = () =>
       release.kubectl('get', 'secret', 'seaworthy-peers', 'seaworthy-root', '-o', 'jsonpath={..data}');
@@ -49,6 +55,21 @@ export const rootUser = {
     const printed = await release.kubectl('exec', 'seaworthy-0', '--', 'seaworthy-server', '--print-config');
     assert.equal(Number(JSON.parse(printed)['max-key-bytes'].value), 16_384);
     assert.equal(Number(JSON.parse(printed)['memory-bytes'].value), 2 ** 31);
+  },
+};
+
+export const accessLater = {
+  name: 'access-later',
+  promises: ['available'],
+  async run(release) {
+    await release.beginInstall({ auth: { enabled: false }, options: { insecure: true } });
+    await assert.rejects(release.beginUpgrade({ auth: { enabled: true } }), /would lock out the clients/);
+    await runSection(release, 'Turn access control on later');
+    await release.untilHealthy();
+    await release.startWriter();
+    await runSection(release, 'Turn access control on later', { block: 1 });
+    await release.untilHealthy();
+    await assertLoginRequired(release);
   },
 };
 
@@ -62,7 +83,7 @@ export const backupAndRestore = {
     await put(release, 'before');
     const [file] = /[\w-]+\.seaworthy-backup/.exec(await runSection(release, 'Backups'));
     await put(release, 'after');
-    await runSection(release, 'Restore', `FILE=${file}`);
+    await runSection(release, 'Restore', { variables: `FILE=${file}` });
     await release.untilHealthy();
     assert.deepEqual(await waitFor('the keys', () => release.withClient(keysOf)), ['before']);
 

@@ -1,4 +1,4 @@
-import { backupAndRestore, rootUser } from './first-start.mjs';
+import { accessLater, backupAndRestore, rootUser } from './first-start.mjs';
 import { deleteAllPods, deleteLeader, deleteVolume, loseMajority } from './losses.mjs';
 import { manifest, releasedManifest } from './manifest.mjs';
 import { moveFromEtcd } from './move-from-etcd.mjs';
@@ -21,6 +21,7 @@ export const SCENARIOS = [
   hungPod,
   tls,
   rootUser,
+  accessLater,
   backupAndRestore,
   manifest,
   releasedManifest,
