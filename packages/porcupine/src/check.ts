@@ -1,8 +1,8 @@
 import { conclude } from './conclusion.ts';
 import { explain } from './explain/explain.ts';
 import { Guard, withResults } from './guard/guard.ts';
+import { partitionAll } from './guard/partitions.ts';
 import type { History } from './history/history.ts';
-import { partitionBy } from './model.ts';
 import type { Model, Partition } from './model.ts';
 import { isOptional } from './operation.ts';
 import type { Operation } from './operation.ts';
@@ -84,7 +84,7 @@ function* work<S, I, O>(
   settings: Settings<I, O>,
 ): Generator<void, CheckResult<I, O>> {
   const start = settings.now();
-  const partitions = partitionBy(model, operations);
+  const partitions = partitionAll(model, operations);
   const guard = new Guard(model);
   const { outcomes, peakBytes } = yield* decideAll(guard.model, partitions, settings, start);
   if (outcomes.every(({ verdict }) => verdict === 'valid')) guard.confirmValid();

@@ -460,6 +460,97 @@ describe('a step that returns no state', () => {
   });
 });
 
+describe('a step that mixes ILLEGAL with [true, state]', () => {
+  it.each([0, null])('gives no verdict from the state %s', (initial) => {
+    const model: Model<unknown, number | 'get', unknown> = {
+      name: 'mine',
+      init: () => initial,
+      step(state, input, output) {
+        if (input !== 'get') return [true, input];
+        return output === state ? [true, state] : ILLEGAL;
+      },
+    };
+    const history = sequence<number | 'get'>([1, null], ['get', 1]);
+    expect(() => check(history, model)).toThrow('returned [ok, state]');
+    expect(() => checkOnline(history, model)).toThrow('returned [ok, state]');
+  });
+});
+
+describe('a lock, whose step ignores the output', () => {
+  type Lock = Model<unknown, string, unknown>;
+  const lock = (refusal: unknown): Lock => ({
+    name: 'lock',
+    init: () => 'free',
+    step: (state, input) => (state === input ? refusal : input),
+  });
+  const twice = sequence(['held', null], ['held', null]);
+
+  it.each([null, false, new Error('held')])('is not valid if it refuses with %s', (refusal) => {
+    const early = sequence(['free', null], ['held', null], ['held', null]);
+    for (const history of [twice, early]) {
+      expect(() => check(history, lock(refusal))).toThrow('never returned ILLEGAL');
+      expect(() => checkOnline(history, lock(refusal))).toThrow('never returned ILLEGAL');
+    }
+  });
+
+  it('gives no verdict if it returns [ok, state] and its state is a boolean', () => {
+    const model: Lock = { name: 'lock', init: () => false, step: (isHeld) => [!isHeld, true] };
+    expect(() => check(twice, model)).toThrow('returned [ok, state]');
+  });
+
+  it('gives both verdicts if it refuses with ILLEGAL', () => {
+    expect(check(sequence(['held', null], ['free', null]), lock(ILLEGAL)).verdict).toBe('valid');
+    expect(check(twice, lock(ILLEGAL)).verdict).toBe('invalid');
+  });
+});
+
+describe('a step that changes an operation', () => {
+  const model: Model<number, number[], unknown> = {
+    name: 'consumer',
+    init: () => 0,
+    step(state, input, output) {
+      if (input.length > 0) return input.pop()!;
+      return (output as number[] | undefined)?.pop?.() === state ? state : ILLEGAL;
+    },
+  };
+
+  it.each<[string, number[], unknown]>([
+    ['input', [1], null],
+    ['output', [], [1]],
+  ])('gives no verdict if it consumes the %s', (_name, input, output) => {
+    expect(() => check(sequence([input, output]), model)).toThrow('changed its input or output');
+  });
+});
+
+it('an equal that compares like the argument of sort gives no verdict', () => {
+  const equal = (a: State, b: State) => (Number(a.on) - Number(b.on)) as unknown as boolean;
+  expect(() => check(CORRECT, { ...pure((on) => ({ on })), equal })).toThrow(
+    'the equal function of model flag returned 0',
+  );
+});
+
+describe('a partition function', () => {
+  const partitioned = (partition: (operations: typeof STALE) => unknown) =>
+    ({ ...pure((on) => ({ on })), partition }) as Flag<State>;
+
+  it.each<[string, (operations: typeof STALE) => unknown]>([
+    ['left out completed operations', () => []],
+    ['left out completed operations', (operations) => [{ key: 1, operations: operations.slice(1) }]],
+    ['returned no array of { key, operations }', (operations) => [operations]],
+    ['returned no array of { key, operations }', (operations) => new Map([[1, operations]])],
+  ])('gives no verdict if it %s', (deed, partition) => {
+    expect(() => check(STALE, partitioned(partition))).toThrow(
+      `the partition function of model flag ${deed}`,
+    );
+  });
+
+  it('may leave out operations of unknown outcome', () => {
+    const model = partitioned((operations) => [{ key: 1, operations: operations.slice(0, 2) }]);
+    const unknown = { ...operation(3, 'get', true, 5, Infinity), output: undefined };
+    expect(check([...CORRECT, unknown], model).verdict).toBe('valid');
+  });
+});
+
 describe('a completed operation whose output is undefined', () => {
   it.each([
     ['kv', 'read'],

@@ -1,7 +1,7 @@
 // The search trusts a model, so a mistake in a user's model would change the verdict without any sign. A guard stands
 // between the two at every step, and throws a `ModelError` for these mistakes:
 //
-// - `step` changes the state that it is given (watch.ts).
+// - `step` changes the state, input or output that it is given (watch.ts).
 // - `step` returns something that cannot be a state (step-result.ts).
 // - `step` refuses an output with something other than `ILLEGAL`, or an operation lacks its output (probe.ts).
 //
@@ -95,7 +95,7 @@ export class Guard<S, I, O> {
     const { name, hints, fastPaths } = given;
     return {
       name,
-      init: () => this.#watch.init(),
+      init: () => this.#init(),
       step: given.step.bind(given),
       guardedStep: (state, operation) => this.#step(state, operation),
       ...(given.equal && { equal: (a: S, b: S) => this.#unlessAsync('equal', given.equal!(a, b)) }),
@@ -106,6 +106,16 @@ export class Guard<S, I, O> {
       ...(hints && { hints }),
       ...(fastPaths && { fastPaths }),
     };
+  }
+
+  #init(): S {
+    const state = this.#watch.init();
+    // An `equal` that is written like the argument of `sort` takes different states for the same, and so loses orders.
+    if (this.#watch.compare(state, state) === 0) {
+      const mistake = new Mistake('returned 0 for equal states', 'Return true or false');
+      throw new ModelError(this.#given.name, 'equal', mistake);
+    }
+    return state;
   }
 
   #unlessAsync<T>(method: string, result: T): T {

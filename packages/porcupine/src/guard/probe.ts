@@ -51,6 +51,11 @@ export class Probe<S, I, O> {
 
   /** @throws {Mistake} */
   examine(state: S, operation: Operation<I, O>, after: S | Illegal): void {
+    if (this.#wrapsState(state, operation, after))
+      throw new Mistake(
+        'returned [ok, state]',
+        'Return the next state alone, or ILLEGAL if the output is impossible',
+      );
     if (after === ILLEGAL) this.#hasRefused = true;
     if (after === ILLEGAL || isOptional(operation)) return;
     if (operation.output === undefined && !this.#withoutResult.has(operation)) {
@@ -88,10 +93,27 @@ export class Probe<S, I, O> {
     );
   }
 
+  /**
+   * Whether the step accepts with `[true, state]`, even if it refuses with `ILLEGAL`. The pair shows when it holds a
+   * value of the state's type. From `null`, it shows later: the step refuses the pair, or else wraps it once more.
+   */
+  #wrapsState(state: S, operation: Operation<I, O>, after: S | Illegal): boolean {
+    const isWrapped =
+      after === ILLEGAL
+        ? isAccepted(state) &&
+          this.#try(state, operation, [undefined, state]).some((one) => isAccepted(one) && one[1] === state)
+        : isAccepted(after) &&
+          (state ?? null) !== null &&
+          typeOf(after[1]) === typeOf(state) &&
+          !(Array.isArray(state) && typeof state[0] === 'boolean');
+    return isWrapped && !holds(operation.input, true) && !areAlike(after, operation.output);
+  }
+
   #lookForRefusal(state: S, operation: Operation<I, O>, after: S): void {
     const [impossible] = this.#try(state, operation, [IMPOSSIBLE]);
     if (this.#hasRefused) return;
-    const reacts = this.#reactsToOutput(state, operation, after, impossible);
+    const reacts =
+      this.#reactsToOutput(state, operation, after, impossible) || this.#failsInState(operation, after);
     this.#previous = state;
     if (!reacts && !this.#isFailedPair(after, operation.input)) {
       // Some operations are illegal whatever their output, such as a second acquire.
@@ -129,9 +151,20 @@ export class Probe<S, I, O> {
     });
   }
 
+  /** A step that ignores its output, as that of a lock, may signal failure in one state and succeed in another. */
+  #failsInState(operation: Operation<I, O>, after: S): boolean {
+    if (after !== null && after !== false && !(after instanceof Error)) return false;
+    const initial = this.#watch.init();
+    if (typeOf(after) === typeOf(initial)) return false;
+    return [initial, this.#previous ?? initial].some((earlier) => {
+      const [result] = this.#try(earlier, operation, [operation.output]);
+      return result !== THREW && typeOf(result) !== typeOf(after);
+    });
+  }
+
   /** A step that returns `[ok, state]` is given that pair as its next state, and may then find every output wrong. */
   #isFailedPair(after: S, input: I): boolean {
-    return okOf(after) === false && okOf(this.#watch.init()) === undefined && !holdsFalse(input);
+    return okOf(after) === false && okOf(this.#watch.init()) === undefined && !holds(input, false);
   }
 
   /** Whether the operation is illegal with some output in one of these states. */
@@ -188,9 +221,13 @@ function okOf(value: unknown): boolean | undefined {
   return typeof value[0] === 'boolean' && typeof value[1] !== 'boolean' ? value[0] : undefined;
 }
 
-function holdsFalse(input: unknown, depth = 3): boolean {
-  if (!isObject(input)) return input === false;
-  return depth > 0 && Object.values(input).some((part) => holdsFalse(part, depth - 1));
+function isAccepted(value: unknown): value is readonly [true, unknown] {
+  return Array.isArray(value) && value.length === 2 && value[0] === true;
+}
+
+function holds(input: unknown, flag: boolean, depth = 3): boolean {
+  if (!isObject(input)) return input === flag;
+  return depth > 0 && Object.values(input).some((part) => holds(part, flag, depth - 1));
 }
 
 function typeOf(value: unknown): unknown {

@@ -26,6 +26,8 @@ export class Watch<S, I, O> {
   readonly #twins = new WeakMap<object, S>();
   /** The last snapshot, if it was still intact. Consecutive steps often start from the same state. */
   #last: Snapshot<S & object> | undefined;
+  /** The operations that hold instances of classes. These may fill a cache when read, and no `equal` says what counts. */
+  readonly #opaque = new WeakSet<Operation<I, O>>();
 
   constructor(model: Model<S, I, O>) {
     this.#model = model;
@@ -57,7 +59,13 @@ export class Watch<S, I, O> {
     const model = this.#model;
     const { input, output } = operation;
     const twin = isObject(state) ? this.#twinOf(state) : undefined;
+    const given = this.#snapshotOfOperation(operation);
     const after = this.during(state, operation, () => model.step(state, input, output));
+    if (given?.isIntact() === false)
+      throw new Mistake(
+        'changed its input or output',
+        'The checker tries an operation many times, so step must work on a copy, such as [...output].sort()',
+      );
     if (model.equal === undefined || !isObject(after) || after === state) return after;
     if (twin !== undefined || (isInstance(after) && !isPromise(after))) {
       const next = model.step(twin ?? state, input, output);
@@ -81,7 +89,7 @@ export class Watch<S, I, O> {
     this.#last = before?.isIntact() === true ? before : undefined;
     if (
       (before !== this.#last && this.#matters(state, before!.restore())) ||
-      (twin !== undefined && this.#areEqual(state, twin) === false) ||
+      (twin !== undefined && this.compare(state, twin) === false) ||
       (typeof hash === 'number' && !Object.is(hash, model.hash?.(state)))
     ) {
       const mistake = new Mistake(
@@ -95,20 +103,29 @@ export class Watch<S, I, O> {
     return result;
   }
 
+  #snapshotOfOperation(operation: Operation<I, O>): Snapshot<object> | undefined {
+    const { input, output } = operation;
+    if (!(isObject(input) || isObject(output)) || this.#opaque.has(operation)) return undefined;
+    const snapshot = snapshotOf([input, output]);
+    if (snapshot?.isOpaque === false) return snapshot;
+    this.#opaque.add(operation);
+    return undefined;
+  }
+
   #twinOf(state: S & object): S | undefined {
     const twin = this.#twins.get(state);
-    return twin !== undefined && this.#areEqual(state, twin) === true ? twin : undefined;
+    return twin !== undefined && this.compare(state, twin) === true ? twin : undefined;
   }
 
   /** An `equal` that cannot tell a map or set from an empty one, as with `JSON.stringify`, is no judge of a change. */
   #matters(state: S, before: S): boolean {
-    if (this.#areEqual(state, before) === false) return true;
+    if (this.compare(state, before) === false) return true;
     const empty = state instanceof Map ? new Map() : state instanceof Set ? new Set() : undefined;
-    return [state, before].every((one) => empty !== undefined && this.#areEqual(one, empty as S) === true);
+    return [state, before].every((one) => empty !== undefined && this.compare(one, empty as S) === true);
   }
 
   /** Returns `undefined` if the model's `equal` throws, as it may on a restored state without its private fields. */
-  #areEqual(a: S, b: S): boolean | undefined {
+  compare(a: S, b: S): unknown {
     try {
       return this.#model.equal?.(a, b) ?? Object.is(a, b);
     } catch {

@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { conclude } from '../conclusion.ts';
 import { ArgumentError } from '../errors.ts';
 import { withResults } from '../guard/guard.ts';
-import { partitionBy } from '../model.ts';
+import { partitionAll } from '../guard/partitions.ts';
 import type { Model, Partition } from '../model.ts';
 import { isOptional } from '../operation.ts';
 import type { Operation } from '../operation.ts';
@@ -70,7 +70,7 @@ class ParallelCheck<I, O> {
     this.#model = model;
     this.#reference = reference;
     this.#options = options;
-    this.#partitions = partitionBy(model, operations);
+    this.#partitions = partitionAll(model, operations);
   }
 
   async run(workers: number): Promise<CheckResult<I, O>> {
