@@ -1,4 +1,5 @@
 import { printable } from './history/event.ts';
+import { describeOperation } from './explain/describe.ts';
 import type { Explanation, LinearizablePrefix } from './explain/explanation.ts';
 import type { Model, PartitionKey } from './model.ts';
 import type { Operation } from './operation.ts';
@@ -84,10 +85,11 @@ function explain<S, I, O>(
   explanation: Explanation,
   model: Model<S, I, O>,
 ): string[] {
-  const describe = model.describe?.bind(model) ?? ((input) => JSON.stringify(input));
   const lines = [`  ${explanation.sentence}`, '  These operations cannot be ordered:'];
   for (const { process, input, output, call, return: end } of find(operations, explanation.operations)) {
-    lines.push(`    process ${process}: ${describe(input, output)}  [${call}, ${end ?? 'unknown'}]`);
+    lines.push(
+      `    process ${process}: ${describeOperation(model, { input, output })}  [${call}, ${end ?? 'unknown'}]`,
+    );
   }
   if (!explanation.minimal)
     lines.push('  A smaller set may prove the violation too, but the search for one reached its limit.');

@@ -16,5 +16,6 @@ export function describeState<S, I, O>(model: Model<S, I, O>, state: S): string 
 }
 
 function toJson(value: unknown): string {
-  return JSON.stringify(value) ?? String(value);
+  const json = JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? `${part}n` : part));
+  return json ?? String(value);
 }
