@@ -11,7 +11,7 @@ const run = promisify(execFile);
 const PARTS = [
   { part: 'the protocol', program: './commands/core.mjs' },
   // The largest log that fits into the time budget of the whole benchmark.
-  { part: 'storage', program: './commands/storage.mjs', env: { SEAWORTHY_BENCH_OPEN_MIB: '256' } },
+  { part: 'storage', program: './commands/storage.mjs', env: { SEAWORTHY_TEST_BENCH_OPEN_MIB: '256' } },
 ];
 
 export async function measureParts(directory) {

@@ -9,7 +9,7 @@ import { SHORT_RUNS } from './short-runs.mjs';
 const names = process.argv.slice(2);
 const runs = Object.fromEntries(Object.entries(SHORT_RUNS).map((run) => [run[0], run]));
 // The storage benchmark reads 64 MiB of the log that it opens, so the log must be larger than that.
-const env = { ...process.env, SEAWORTHY_BENCH_OPEN_MIB: '80' };
+const env = { ...process.env, SEAWORTHY_TEST_BENCH_OPEN_MIB: '80' };
 const outcomes = [];
 
 for (const [name, args] of chosen('benchmarks', names.length > 0 ? names : undefined, runs)) {

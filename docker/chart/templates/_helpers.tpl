@@ -90,7 +90,7 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end -}}
 
-{{/* What their pods share. Service links are off: the server would take SEAWORTHY_PORT for a misspelt option. */}}
+{{/* What their pods share. Service links are off, because the pods find each other by DNS. */}}
 {{- define "seaworthy.pod" -}}
 enableServiceLinks: false
 securityContext:

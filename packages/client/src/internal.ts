@@ -8,4 +8,5 @@ export { Histogram } from './bench/histogram.ts';
 export { secretIn } from './text/secret.ts';
 export { EncodingError, pemIn, toUtf8 } from './text/to-utf8.ts';
 export { isGarbled } from './util/byte-strings.ts';
+export { unknownVariables } from './util/variables.ts';
 export { nearest, suggestionFor } from './util/nearest.ts';

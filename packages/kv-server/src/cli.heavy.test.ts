@@ -103,6 +103,9 @@ describe('the command line', () => {
     expect(wrong.stderr).toMatch(/--nod-id: unknown flag/);
     expect(wrong.stderr).toMatch(/SEAWORTHY_KEEP: unknown option/);
     expect(wrong.stderr).toMatch(/cluster: this node, b, is missing in the list of members: a/);
+    const inspect = start(['inspect', 'data'], { SEAWORTHY_KEEP: '1' });
+    expect(await inspect.exited()).toBe(64);
+    expect(inspect.stderr).toMatch(/SEAWORTHY_KEEP: unknown option/);
     const unknown = start(['launch']);
     expect(await unknown.exited()).toBe(64);
     expect(unknown.stderr).toMatch(/there is no command "launch"/);

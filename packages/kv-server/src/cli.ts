@@ -1,4 +1,6 @@
 #!/usr/bin/env node
+import { unknownVariables } from '@seaworthy/client/internal';
+
 import { EXIT } from './commands/exit-codes.ts';
 import { COMMANDS, type CommandName } from './config/command-list.ts';
 
@@ -29,8 +31,13 @@ function usage(): string {
 
 async function main([command = 'run', ...rest]: readonly string[]): Promise<number> {
   if (Object.hasOwn(LOADERS, command)) {
+    const argv = rest.length === 1 && rest[0] === '-h' ? ['--help'] : rest;
+    // `run` reports unknown variables together with the other mistakes of its configuration.
+    const mistakes = command === 'run' || argv.includes('--help') ? [] : unknownVariables(process.env);
+    for (const mistake of mistakes) process.stderr.write(`seaworthy-server: ${mistake}\n`);
+    if (mistakes.length > 0) return EXIT.configuration;
     const perform = await LOADERS[command as CommandName]();
-    return await perform(rest.length === 1 && rest[0] === '-h' ? ['--help'] : rest);
+    return await perform(argv);
   }
   if (command === 'help') {
     const [topic = ''] = rest;

@@ -18,7 +18,7 @@ import { joined, load, openOn } from './testing/opened.test.support.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 /** How many clusters to damage. The target `cluster-damage` sets a higher number. */
-const CLUSTERS = Number(process.env['SEAWORTHY_DAMAGED_CLUSTERS'] ?? 40);
+const CLUSTERS = Number(process.env['SEAWORTHY_TEST_DAMAGED_CLUSTERS'] ?? 40);
 
 /** Remembers every command, in order. */
 class Diary implements StateMachine<null> {

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { exploreCrashes } from './testing/crash-points.test.support.ts';
 
 /** The minimum number of states to try. The target `crash-points` sets a higher number. */
-const STATES = Number(process.env['SEAWORTHY_CRASH_STATES'] ?? share(5_000));
+const STATES = Number(process.env['SEAWORTHY_TEST_CRASH_STATES'] ?? share(5_000));
 /** If the unsynced data at a crash point have at most this many subsets, every subset is tried. */
 const SUBSETS = STATES > 5_000 ? 64 : 8;
 /** A state takes about 5 ms. */

@@ -10,7 +10,7 @@ import type { SimulatedFileSystem } from './testing/simulated-file-system.ts';
  * Whether to flip every bit and try every length. Otherwise, the test flips one bit in a sample of the bytes, and tries
  * a sample of the lengths.
  */
-const ALL = process.env['SEAWORTHY_EVERY_BIT'] === '1';
+const ALL = process.env['SEAWORTHY_TEST_EVERY_BIT'] === '1';
 const TIMEOUT_MS = ALL ? 3_600_000 : 180_000;
 
 function report(what: string, tally: Tally): void {

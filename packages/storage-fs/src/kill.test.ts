@@ -10,7 +10,7 @@ import { failureOf } from './testing/opened.test.support.ts';
 import { dataFor } from './testing/writer-process.test.support.ts';
 
 /** The number of times that the writer is killed. The `kill` target sets a higher number. */
-const ROUNDS = Number(process.env['SEAWORTHY_KILLS'] ?? 3);
+const ROUNDS = Number(process.env['SEAWORTHY_TEST_KILLS'] ?? 3);
 
 const PROGRAM = programArgs(new URL('./testing/writer-process.test.support.ts', import.meta.url));
 

@@ -23,7 +23,7 @@ const RECORD_BYTES = 24 + 16 + ENTRY_BYTES;
 /** How much of its log a node keeps in memory. */
 const CACHE_BYTES = 32 * MIB;
 const READ_BYTES = 64 * MIB;
-const OPEN_BYTES = Number(process.env.SEAWORTHY_BENCH_OPEN_MIB ?? 1024) * MIB;
+const OPEN_BYTES = Number(process.env.SEAWORTHY_TEST_BENCH_OPEN_MIB ?? 1024) * MIB;
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc');

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import { runCli } from './program.ts';
 
@@ -36,6 +36,13 @@ const write = (process: number, type: string, value: number) =>
   JSON.stringify({ process, type, f: 'write', value });
 const read = (process: number, type: string, value: number | null = null) =>
   JSON.stringify({ process, type, f: 'read', value });
+
+it('a command refuses an unknown variable', async () => {
+  vi.stubEnv('SEAWORTHY_BASEIMAGE', 'a');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { code, err } = await cli('check', await file('history'), '--model', 'register');
+  expect([code, err]).toEqual([254, expect.stringContaining('did you mean SEAWORTHY_BASE_IMAGE?')]);
+});
 
 describe('shrink', () => {
   const plan = { seed: 1, nodes: ['n1'], timeLimitSeconds: 5, faults: [] };

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 
 import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine/internal';
+import { unknownVariables } from '@seaworthy/client/internal';
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
 
 import { ChaosError, messageOf, printable } from '../errors.ts';
@@ -65,6 +66,10 @@ export async function runCli(args: readonly string[], given: CliIo): Promise<num
   };
   let code: number = EXIT.valid;
   const program = makeProgram(io, (exitCode) => (code = exitCode));
+  program.hook('preAction', () => {
+    const variables = unknownVariables(process.env);
+    if (variables.length > 0) throw new ChaosError('bad_arguments', variables.join('; '));
+  });
   const command = program.commands.find((each) => each.name() === args[0]);
   try {
     const words = command?.name() === 'test' ? restoreHyphens(command, args, io.printError) : args;

@@ -180,6 +180,12 @@ describe('a failure', () => {
     });
   });
 
+  it('is reported for an unknown variable', async () => {
+    const { code, stderr } = await run({ args: ['del', 'k'], env: { SEAWORTHY_ENDPOINT: 'a:1' } });
+    expect([code, server.received]).toEqual([2, []]);
+    expect(stderr).toMatch(/SEAWORTHY_ENDPOINT: unknown option; did you mean SEAWORTHY_ENDPOINTS/);
+  });
+
   it('is reported as JSON with --json', async () => {
     server.onRequest = () => undefined;
     const { code, stderr } = await cli('--json', '--timeout', '100ms', 'put', 'k', 'v');

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { Option, type Command } from 'commander';
 import type { Client } from '../client.ts';
 import { createClient } from '../connect.ts';
+import { unknownVariables } from '../util/variables.ts';
 import { accessOf, textIn, type AccessOptions } from './access-options.ts';
 import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
@@ -40,6 +41,8 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
   program.hook('preAction', async (_, command) => {
     const [unknown] = command === program ? program.args : [];
     if (unknown !== undefined) throw unknownWord(program, unknown);
+    const variables = unknownVariables(io.env);
+    if (variables.length > 0) throw new UsageError(variables.join('; '));
     if (options().timeout === 0 && !['lock', 'elect'].includes(command.name()))
       throw new UsageError('expected a --timeout above 0; only lock and elect can try without waiting');
     if (command.name() !== 'completion') access = await accessOf(options(), io);

@@ -8,7 +8,7 @@ import { SeededRandom } from '../system/seeded-random.ts';
 import { DriftingClocks } from './drifting-clocks.test.support.ts';
 import type { NodeId } from './types.ts';
 
-const SEEDS = Number(process.env['SEAWORTHY_LEASE_SEEDS'] ?? share(40));
+const SEEDS = Number(process.env['SEAWORTHY_TEST_LEASE_SEEDS'] ?? share(40));
 const STEPS = 1_000;
 const STEP_MS = 0.1;
 const TICK_MS = 1;

@@ -11,7 +11,7 @@ import type { ScriptedNode } from '../testing/scripted-node.ts';
 import { SeededRandom } from '../system/seeded-random.ts';
 import { describeEffect } from '../testing/internal/describe.ts';
 
-const SEEDS = Number(process.env['SEAWORTHY_SEEDS'] ?? share(500));
+const SEEDS = Number(process.env['SEAWORTHY_TEST_SEEDS'] ?? share(500));
 const STEPS = 1_500;
 const ELECTION_TICKS = 4;
 const TICK_MS = 1;

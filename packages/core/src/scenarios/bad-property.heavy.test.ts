@@ -7,7 +7,7 @@ import { ledByN1, QUICK, ROLES, withN1As } from '../testing/internal/stage.ts';
 import { Nonsense, receive } from './nonsense-heard.test.support.ts';
 import { act } from './nonsense-said.test.support.ts';
 
-const RUNS = Number(process.env['SEAWORTHY_RUNS'] ?? 40);
+const RUNS = Number(process.env['SEAWORTHY_TEST_RUNS'] ?? 40);
 const LOG = diskOf([1, 1, 2, 4, 4], 4);
 
 /** The states that n1 may be in when a peer starts sending it arbitrary messages. */

@@ -1,8 +1,9 @@
+import { unknownVariables } from '@seaworthy/client/internal';
 import { describe, expect, it } from 'vitest';
 
 import { COMMANDS } from './command-list.ts';
 import { configurationHelp } from './configuration-help.ts';
-import { readConfiguration, type Configuration } from './configuration.ts';
+import { fileShape, readConfiguration, type Configuration } from './configuration.ts';
 import { configurationSchema } from './schema.ts';
 
 interface Given {
@@ -371,10 +372,10 @@ describe('readConfiguration', () => {
     });
     expect(found.map((mistake) => mistake.split(':')[0])).toEqual([
       '--what',
+      'environment variable SEAWORTHY_ODD',
       'heartbeat-ms',
       'log-format',
       'cluster',
-      'environment variable SEAWORTHY_ODD',
     ]);
   });
 
@@ -412,16 +413,22 @@ describe('readConfiguration', () => {
     });
   });
 
-  it('suggests the correct name for a misspelt environment variable', () => {
-    const result = read({ env: { SEAWORTHY_NODEID: 'n1' } });
-    expect(result.ok && result.warnings[0]).toMatch(/SEAWORTHY_NODEID: .*did you mean SEAWORTHY_NODE_ID\?$/);
+  it('refuses a misspelt environment variable, and suggests the correct name', () => {
+    expect(mistakes({ env: { SEAWORTHY_NODEID: 'n1' } })).toEqual([
+      'environment variable SEAWORTHY_NODEID: unknown option; did you mean SEAWORTHY_NODE_ID?',
+    ]);
   });
 
-  it('warns about an unknown environment variable instead of failing, because orchestrators set their own variables', () => {
-    const result = read({ env: { SEAWORTHY_SERVICE_HOST: '127.0.0.1' } });
-    expect(result.ok && result.warnings).toEqual([
-      'environment variable SEAWORTHY_SERVICE_HOST: unknown option; see --help',
-    ]);
+  it('accepts the variables of a Kubernetes Service and of the client', () => {
+    const result = read({ env: { SEAWORTHY_SERVICE_HOST: '127.0.0.1', SEAWORTHY_HISTORY: 'off' } });
+    expect(result.ok && result.warnings).toEqual([]);
+  });
+
+  it("has only options whose variables the other commands accept: see variables.ts of the client's util", () => {
+    const names = Object.keys(fileShape).map(
+      (name) => `SEAWORTHY_${name.toUpperCase().replaceAll('-', '_')}`,
+    );
+    expect(unknownVariables(Object.fromEntries(names.map((name) => [name, '1'])))).toEqual([]);
   });
 });
 

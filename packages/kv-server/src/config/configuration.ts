@@ -40,15 +40,6 @@ import { configurationSchema, type OptionName, type Options } from './schema.ts'
 import { urlWarnings } from './url-warnings.ts';
 
 export const ENVIRONMENT_PREFIX = 'SEAWORTHY_';
-/** Variables of the command-line client and the chaos runner, which may be set where a server runs. */
-const FOREIGN_VARIABLES: ReadonlySet<string> = new Set([
-  'SEAWORTHY_ENDPOINTS',
-  'SEAWORTHY_USER',
-  'SEAWORTHY_PASSWORD',
-  'SEAWORTHY_TOKEN',
-  'SEAWORTHY_CLOCK_FILE',
-  'SEAWORTHY_PARENT',
-]);
 const MIN_SECRET_BYTES = 16;
 const BINARY_SECRET =
   'secret-file: the file is not UTF-8, so every byte of it counts. A node of an older release, which reads the file as text, gets a different secret from it and cannot connect to this one; see the changelog';
@@ -113,7 +104,7 @@ export type ConfigurationResult =
       readonly configuration: Configuration;
       /** Every option's raw value and its source. */
       readonly effective: Readonly<Record<string, { readonly value: unknown; readonly from: string }>>;
-      /** Ignored variables that may be typos, and doubtful memory settings. */
+      /** Doubtful settings, such as too little memory. */
       readonly warnings: readonly Mistake[];
     }
   | { readonly ok: false; readonly mistakes: readonly Mistake[] };
@@ -141,7 +132,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const warnings: Mistake[] = [];
   const command = commandFor('seaworthy-server', '', fileShape);
   const flags = readFlags(command, fileShape, input.argv, mistakes);
-  const environment = readEnvironment(ENVIRONMENT_PREFIX, fileShape, input.env, warnings, FOREIGN_VARIABLES);
+  const environment = readEnvironment(ENVIRONMENT_PREFIX, fileShape, input.env, mistakes);
   const file = readConfigurationFile(flags.get('config') ?? environment.get('config'), input, mistakes);
   const reading = new Reading([flags, environment, file], mistakes);
   readAll(reading, input);

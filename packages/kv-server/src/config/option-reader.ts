@@ -1,4 +1,4 @@
-import { isGarbled, suggestionFor } from '@seaworthy/client/internal';
+import { isGarbled, suggestionFor, unknownVariables } from '@seaworthy/client/internal';
 import { Command, Option } from 'commander';
 import { z } from 'zod';
 
@@ -111,30 +111,24 @@ export function readFlags(
   return given;
 }
 
-/**
- * Reads the environment. A variable that begins with `prefix`, but is neither an option nor listed in `foreign`, causes
- * only a warning. The reason is that orchestrators set variables of their own, which are named after services
- * (`SEAWORTHY_SERVICE_HOST`).
- */
+/** Reads the environment. A variable is a mistake if neither `shape` nor another command of Seaworthy knows it. */
 export function readEnvironment(
   prefix: string,
   shape: Shape,
   env: Readonly<Record<string, string | undefined>>,
-  warnings: Mistake[],
-  foreign: ReadonlySet<string> = new Set(),
+  mistakes: Mistake[],
 ): Map<string, Given> {
-  const names = new Map(
-    Object.keys(shape).map((option) => [`${prefix}${option.toUpperCase().replaceAll('-', '_')}`, option]),
-  );
+  const others = { ...env };
   const given = new Map<string, Given>();
-  for (const [name, value] of Object.entries(env)) {
+  for (const option of Object.keys(shape)) {
+    const name = `${prefix}${option.toUpperCase().replaceAll('-', '_')}`;
+    const value = env[name];
     // Compose files leave a variable out by setting it to the empty string.
-    if (!name.startsWith(prefix) || value === undefined || value === '' || foreign.has(name)) continue;
-    const option = names.get(name);
-    if (option === undefined)
-      warnings.push(`environment variable ${name}: unknown option; ${adviceOn(name, [...names.keys()])}`);
-    else given.set(option, { value, source: { kind: 'environment', name } });
+    if (value !== undefined && value !== '')
+      given.set(option, { value, source: { kind: 'environment', name } });
+    others[name] = undefined;
   }
+  mistakes.push(...unknownVariables(others));
   return given;
 }
 

@@ -1,9 +1,9 @@
 import { connect, type Socket } from 'node:net';
-import { given } from '@seaworthy/replica/internal';
 
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { nodeId, term } from '@seaworthy/core';
 import { VirtualClock } from '@seaworthy/core/testing';
+import { given } from '@seaworthy/replica/internal';
 import { until } from '@seaworthy/test-support';
 
 import { watchSlots } from '../api/shared/watch-feed.ts';

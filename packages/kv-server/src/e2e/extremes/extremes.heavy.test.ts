@@ -24,10 +24,10 @@ import { queryOfAll, rowsIn, VIEWS, type Row } from '../../testing/extremes/view
  * command. If it accepts the command, then another replica must be able to apply it, and the resulting state must
  * survive a snapshot, a backup and a restore. Reads and watches must return equal results through every API.
  *
- * `npx nx run kv-server:extremes` runs many seeds, and SEAWORTHY_SEEDS=7..7 repeats a single seed.
+ * `npx nx run kv-server:extremes` runs many seeds, and SEAWORTHY_TEST_SEEDS=7..7 repeats a single seed.
  */
 const DEFAULT_SEEDS = process.env['MODE'] === 'long' ? '1..200' : '1';
-const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env['SEAWORTHY_SEEDS'] ?? DEFAULT_SEEDS)
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env['SEAWORTHY_TEST_SEEDS'] ?? DEFAULT_SEEDS)
   .split('..')
   .map(Number);
 const SEEDS = Array.from({ length: LAST_SEED - FIRST_SEED + 1 }, (_, at) => FIRST_SEED + at);
