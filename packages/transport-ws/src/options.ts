@@ -3,6 +3,7 @@ import { isNodeId, type OptionNames, whyUnknownOption } from '@seaworthy/core/in
 
 import { parseAddress, type HostAndPort } from './address.ts';
 import type { Identity } from './connection/handshake.ts';
+import { OptionalSecret } from './connection/optional-secret.ts';
 import type { TransportTls } from './connection/tls.ts';
 import { reasonOf, TransportError } from './errors.ts';
 import type { PeerHooks } from './hooks.ts';
@@ -22,6 +23,11 @@ export interface WebSocketTransportOptions extends Partial<Omit<PeerHooks, 'fact
   readonly peers: PeerAddresses;
   /** Shared by all nodes of the cluster. Proves membership; does not encrypt. Default: none. */
   readonly secret?: string | Uint8Array;
+  /**
+   * @internal Also accepts nodes without a secret, so that the nodes of a cluster can gain one in turn. Such a node gets
+   * an answer only to the questions that `mayAsk` allows.
+   */
+  readonly optionalSecret?: { readonly mayAsk: (question: unknown) => boolean };
   /** The facts that are sent to every peer in the handshake. If this is a function, it is called for each handshake. */
   readonly facts?: PeerFacts | PeerHooks['facts'];
   readonly clock: Clock;
@@ -53,6 +59,7 @@ const OPTION_NAMES: OptionNames<WebSocketTransportOptions> = {
   listen: true,
   peers: true,
   secret: true,
+  optionalSecret: true,
   facts: true,
   clock: true,
   random: true,
@@ -83,7 +90,7 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
     whyUnknownOption('listen', options.listen, { host: true, port: true }) ??
     whyUnknownOption('tls', options.tls, TLS_NAMES);
   if (unknown !== null) throw invalid(unknown);
-  const { id, clusterId, listen, facts = {}, secret } = options;
+  const { id, clusterId, listen, facts = {}, secret, optionalSecret } = options;
   const limits = resolveLimits(options.limits ?? {});
   if (!isNodeId(id)) throw invalid(`expected a node id, got ${JSON.stringify(id)}`);
   if (typeof clusterId !== 'string' || !CLUSTER_ID.test(clusterId))
@@ -97,6 +104,7 @@ export function resolveOptions(options: WebSocketTransportOptions): ResolvedOpti
       id,
       clusterId,
       secret: Buffer.from(secret ?? ''),
+      optionalSecret: optionalSecret && new OptionalSecret(optionalSecret.mayAsk),
       facts: checkFacts(facts, limits),
       silenceLimits: `${limits.pingIntervalMs}/${limits.maxSilentPings}`,
     },

@@ -11,7 +11,7 @@ import { isNodeId, warningListener } from '@seaworthy/core/internal';
 
 import { isAddress, parseAddress, type HostAndPort } from './address.ts';
 import { admit, type Admission } from './connection/admission.ts';
-import { takeNotice } from './connection/answering.ts';
+import { answerFor, takeNotice } from './connection/answering.ts';
 import type { Connection } from './connection/connection.ts';
 import { Dialler } from './connection/dialler.ts';
 import type { Introduction } from './connection/handshake.ts';
@@ -365,11 +365,8 @@ export class WebSocketTransport implements Transport {
     this.#links.set(peer, link);
   }
 
-  #welcome(
-    connection: Connection,
-    { from, channel, facts, hasSameLimits }: Introduction,
-    gate: WarningGate,
-  ): void {
+  #welcome(connection: Connection, peer: Introduction, gate: WarningGate): void {
+    const { from, channel, facts, hasSameLimits } = peer;
     const handler = this.#handler;
     if (handler === null || this.#closed !== null) {
       connection.fail(this.#closedError());
@@ -393,8 +390,9 @@ export class WebSocketTransport implements Transport {
       if (reason.code === 'bad_frame' || reason.code === 'superseded') gate.warn(concerning(from, reason));
     });
     if (channel === 'messages') {
+      const answer = this.#options.answer ? answerFor(peer, this.#resolved.me, this.#options.answer) : null;
       receiveMessages(connection, from, handler, {
-        onNotice: (body) => takeNotice(body, from, this.#options.answer ?? null, this.#resolved.limits),
+        onNotice: (body) => takeNotice(body, from, answer, this.#resolved.limits),
         onRedial: () => this.#monitor.onRedial(from),
       });
       if (hasSameLimits) this.#monitor.add(from, 'inbound', connection);

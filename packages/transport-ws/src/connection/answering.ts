@@ -4,12 +4,26 @@ import { badFrame } from '../codec/bytes.ts';
 import { openFrame } from '../codec/frame.ts';
 import { buildJsonFrame, buildValueFrame, readJsonValue } from '../codec/json.ts';
 import { refuseFrame } from './connection.ts';
+import type { Identity, Introduction } from './handshake.ts';
 import type { Pipe } from './pipe.ts';
 import { isRetryable, reasonOf } from '../errors.ts';
 import type { PeerHooks } from '../hooks.ts';
 import type { TransportLimits } from '../limits.ts';
 
 const MAX_REASON_CHARACTERS = 1_000;
+
+/** Restricts `answer` to the questions that `asker` may ask. */
+export function answerFor(
+  asker: Introduction,
+  me: Identity,
+  answer: PeerHooks['answer'],
+): PeerHooks['answer'] {
+  if (asker.lacksSecret !== true) return answer;
+  return async (question, from) => {
+    if (me.optionalSecret?.mayAsk(question) === true) return await answer(question, from);
+    throw new Error(`this request needs the secret of the cluster, which ${from} does not have`);
+  };
+}
 
 /** Answers the one question that arrives on `pipe`. Resolves when the answer was sent, if it ever is. */
 export function answerOn(

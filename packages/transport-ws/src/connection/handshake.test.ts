@@ -7,6 +7,7 @@ import { buildFrame, openFrame } from '../codec/frame.ts';
 import { buildJsonFrame, readJsonBody } from '../codec/json.ts';
 import { TransportError, type TransportErrorCode } from '../errors.ts';
 import { AcceptorHandshake, DiallerHandshake, type Channel, type Identity } from './handshake.ts';
+import { NO_SECRET, OptionalSecret } from './optional-secret.ts';
 
 const [A, B, C] = ['a', 'b', 'c'].map(nodeId) as [NodeId, NodeId, NodeId];
 const MAX_BYTES = 2_000;
@@ -49,6 +50,46 @@ function shakeHands(a: DiallerHandshake, b: AcceptorHandshake) {
   const atA = a.receive(atB.send as Uint8Array);
   return { atA: atA.done, atB: atB.done };
 }
+
+describe('an optional secret', () => {
+  const optional = (id: NodeId): Identity => identity(id, { optionalSecret: new OptionalSecret(() => true) });
+  const without = (id: NodeId): Identity =>
+    identity(id, { secret: NO_SECRET, facts: { id, peerAddress: 'elsewhere:1' } });
+
+  it('accepts a node without the secret on both sides, but not the address that it claims', () => {
+    const { atA } = shakeHands(dialler(optional(A)), acceptor(without(B)));
+    const { atB } = shakeHands(dialler(without(A)), acceptor(optional(B)));
+    expect([atA?.lacksSecret, atA?.facts, atB?.lacksSecret, atB?.facts]).toEqual([
+      true,
+      { id: 'b' },
+      true,
+      { id: 'a' },
+    ]);
+  });
+
+  it('refuses a different secret', () => {
+    const other = identity(A, { secret: Buffer.from('guess') });
+    expect(failure(() => shakeHands(dialler(other), acceptor(optional(B))))).toBe('unauthenticated');
+  });
+
+  it.each([
+    ['dialled', (me: Identity) => shakeHands(dialler(me), acceptor(identity(B)))],
+    [
+      'was dialled',
+      (me: Identity) =>
+        shakeHands(
+          dialler(identity(B), A),
+          new AcceptorHandshake(me, 'messages', () => true, random, MAX_BYTES),
+        ),
+    ],
+  ])('is required of a node that proved it when this node %s', (_how, meet) => {
+    const me = optional(A);
+    meet(me);
+    const accepting = new AcceptorHandshake(me, 'messages', () => true, random, MAX_BYTES);
+    expect(failure(() => shakeHands(dialler(without(B), A), accepting))).toBe('unauthenticated');
+    expect(failure(() => shakeHands(dialler(me), acceptor(without(B))))).toBe('unauthenticated');
+  });
+});
 
 describe('the handshake', () => {
   it('authenticates both sides to each other', () => {

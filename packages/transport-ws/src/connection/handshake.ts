@@ -14,6 +14,7 @@ import {
   type Fields,
 } from '../codec/json.ts';
 import { TransportError } from '../errors.ts';
+import { NO_SECRET, type OptionalSecret } from './optional-secret.ts';
 
 /** What a connection is for. Each purpose has a path of its own. */
 export type Channel = 'messages' | 'snapshot' | 'question';
@@ -25,6 +26,8 @@ export interface Identity {
   readonly clusterId: string;
   /** Empty if the cluster has no secret. */
   readonly secret: Uint8Array;
+  /** Present while nodes without the secret are accepted too. */
+  readonly optionalSecret?: OptionalSecret | undefined;
   /** If this is a function, it is called for each handshake. No facts are sent on a connection for a question. */
   readonly facts: PeerFacts | (() => PeerFacts);
   /** The node's limits for silence on a connection, which the greeting carries in its field `control`. */
@@ -41,6 +44,8 @@ export interface Introduction {
    * side dialled, and replace pings with control frames.
    */
   readonly hasSameLimits: boolean;
+  /** Set if the other side was accepted without the secret, because the secret is optional. */
+  readonly lacksSecret?: true;
 }
 
 interface Greeting {
@@ -52,6 +57,8 @@ interface Greeting {
   readonly facts: PeerFacts;
   /** Null if the node lacks checksums or control frames, which every connection needs. */
   readonly silenceLimits: string | null;
+  /** Whether the side that was dialled says that it has a secret. The dialler sends its proof first, so it must know. */
+  readonly hasSecret: boolean;
 }
 
 const WHAT = 'greeting';
@@ -78,7 +85,8 @@ export class DiallerHandshake {
   readonly #channel: Channel;
   readonly #maxBytes: number;
   readonly #mine: Uint8Array;
-  #theirs: { readonly frame: Uint8Array; readonly greeting: Greeting } | null = null;
+  #theirs: { readonly frame: Uint8Array; readonly greeting: Greeting; readonly key: Uint8Array } | null =
+    null;
 
   /** `to` is null if any node at the address is acceptable. */
   constructor(me: Identity, to: NodeId | null, channel: Channel, random: Random, maxBytes: number) {
@@ -87,7 +95,7 @@ export class DiallerHandshake {
     this.#to = to;
     this.#channel = channel;
     this.#maxBytes = maxBytes;
-    this.#mine = buildGreeting(me, to, channel, random);
+    this.#mine = buildGreeting('dialler', me, to, channel, random);
   }
 
   /** The frame to begin with. */
@@ -98,12 +106,14 @@ export class DiallerHandshake {
   receive(frame: Uint8Array): HandshakeStep {
     if (this.#theirs === null) {
       const greeting = this.#checkGreeting(readGreeting(frame, this.#channel, this.#maxBytes));
-      this.#theirs = { frame, greeting };
-      return { send: buildFrame('proof', this.#proof('dialler', frame)), done: null };
+      const isExcused = !greeting.hasSecret && this.#me.optionalSecret?.excuses(greeting.from) === true;
+      const key = isExcused ? NO_SECRET : this.#me.secret;
+      this.#theirs = { frame, greeting, key };
+      return { send: buildFrame('proof', proofOf('dialler', key, this.#mine, frame)), done: null };
     }
-    const { frame: theirs, greeting } = this.#theirs;
-    checkProof(frame, this.#proof('acceptor', theirs), greeting.from);
-    return { send: null, done: introductionOf(greeting, this.#channel, this.#me) };
+    const { frame: theirs, greeting, key } = this.#theirs;
+    provenKey(frame, [key], (each) => proofOf('acceptor', each, this.#mine, theirs), greeting.from);
+    return { send: null, done: conclude(greeting, this.#channel, this.#me, key) };
   }
 
   #checkGreeting(greeting: Greeting): Greeting {
@@ -117,10 +127,6 @@ export class DiallerHandshake {
     }
     checkRelease(greeting);
     return greeting;
-  }
-
-  #proof(role: Role, theirs: Uint8Array): Uint8Array {
-    return proofOf(role, this.#me, this.#mine, theirs);
   }
 }
 
@@ -153,15 +159,17 @@ export class AcceptorHandshake {
       // This node may have changed its id since the connection opened. From here on, the handshake uses one fixed id.
       this.#me = { ...this.#me };
       const greeting = this.#checkGreeting(readGreeting(frame, this.#channel, this.#maxBytes));
-      const mine = buildGreeting(this.#me, greeting.from, this.#channel, this.#random);
+      const mine = buildGreeting('acceptor', this.#me, greeting.from, this.#channel, this.#random);
       this.#greeted = { mine, theirs: frame, greeting };
       return { send: mine, done: null };
     }
     const { mine, theirs, greeting } = this.#greeted;
-    checkProof(frame, proofOf('dialler', this.#me, theirs, mine), greeting.from);
+    const { secret, optionalSecret } = this.#me;
+    const keys = optionalSecret?.excuses(greeting.from) === true ? [secret, NO_SECRET] : [secret];
+    const key = provenKey(frame, keys, (each) => proofOf('dialler', each, theirs, mine), greeting.from);
     return {
-      send: buildFrame('proof', proofOf('acceptor', this.#me, theirs, mine)),
-      done: introductionOf(greeting, this.#channel, this.#me),
+      send: buildFrame('proof', proofOf('acceptor', key, theirs, mine)),
+      done: conclude(greeting, this.#channel, this.#me, key),
     };
   }
 
@@ -183,22 +191,38 @@ export class AcceptorHandshake {
   }
 }
 
-function introductionOf(
+/** Ends a handshake in which the other side has proved `key`. */
+function conclude(
   { from, facts, silenceLimits }: Greeting,
   channel: Channel,
   me: Identity,
+  key: Uint8Array,
 ): Introduction {
-  return { from, channel, facts, hasSameLimits: silenceLimits === me.silenceLimits };
+  const introduction = { from, channel, facts, hasSameLimits: silenceLimits === me.silenceLimits };
+  if (key === me.secret) {
+    me.optionalSecret?.onProved(from);
+    return introduction;
+  }
+  // Anybody can claim this id, so the node must not be able to have the member's messages sent to a new address.
+  const { peerAddress: _claimed, ...others } = facts;
+  return { ...introduction, facts: others, lacksSecret: true };
 }
 
 type Role = 'dialler' | 'acceptor';
 
-function buildGreeting(me: Identity, to: NodeId | null, channel: Channel, random: Random): Uint8Array {
+function buildGreeting(
+  role: Role,
+  me: Identity,
+  to: NodeId | null,
+  channel: Channel,
+  random: Random,
+): Uint8Array {
   const nonce = Array.from({ length: 4 }, () => random.uint32().toString(16).padStart(8, '0')).join('');
   const { id: from, clusterId: cluster } = me;
   const facts = channel === 'question' ? {} : factsOf(me);
   const about = { version: PROTOCOL_VERSION, cluster, from, to: to ?? undefined, channel, nonce, facts };
-  return buildJsonFrame('greeting', { ...about, checksums: CHECKSUMS, control: me.silenceLimits });
+  const hasSecret = role === 'acceptor' && me.secret.byteLength > 0 ? true : undefined;
+  return buildJsonFrame('greeting', { ...about, checksums: CHECKSUMS, control: me.silenceLimits, hasSecret });
 }
 
 function factsOf({ facts }: Identity): PeerFacts {
@@ -223,6 +247,7 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     channel: stringField(WHAT, fields, 'channel'),
     facts: readFacts(fields['facts']),
     silenceLimits: checksums === CHECKSUMS && typeof control === 'string' ? control : null,
+    hasSecret: fields['hasSecret'] === true,
   };
 }
 
@@ -259,12 +284,20 @@ function checkRelease({ from, silenceLimits }: Greeting): void {
   );
 }
 
-function checkProof(frame: Uint8Array, expected: Uint8Array, from: NodeId): void {
+/** The one of `keys` that the proof in `frame` was made with. Throws if there is none. */
+function provenKey(
+  frame: Uint8Array,
+  keys: readonly Uint8Array[],
+  proofWith: (key: Uint8Array) => Uint8Array,
+  from: NodeId,
+): Uint8Array {
   const proof = bodyOf(frame, 'proof');
   if (proof.byteLength !== PROOF_BYTES)
     throw badFrame(`expected a proof of ${PROOF_BYTES} bytes, got ${proof.byteLength}`);
-  if (!timingSafeEqual(proof, expected))
+  const key = keys.find((each) => timingSafeEqual(proof, proofWith(each)));
+  if (key === undefined)
     throw new TransportError('unauthenticated', `${from} has a different secret than this cluster`);
+  return key;
 }
 
 function bodyOf(frame: Uint8Array, expected: FrameKind): Uint8Array {
@@ -274,7 +307,7 @@ function bodyOf(frame: Uint8Array, expected: FrameKind): Uint8Array {
 }
 
 /** The HMAC includes the role, so that an attacker cannot reflect a proof back to the node that made it. */
-function proofOf(role: Role, { secret }: Identity, dialler: Uint8Array, acceptor: Uint8Array): Uint8Array {
+function proofOf(role: Role, key: Uint8Array, dialler: Uint8Array, acceptor: Uint8Array): Uint8Array {
   const hash = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
-  return createHmac('sha256', secret).update(role).update(hash(dialler)).update(hash(acceptor)).digest();
+  return createHmac('sha256', key).update(role).update(hash(dialler)).update(hash(acceptor)).digest();
 }

@@ -13,7 +13,7 @@ import { MAX_SNAPSHOT_CHUNK_BYTES, type TransportLimits } from '../limits.ts';
 import { badFrame } from '../codec/bytes.ts';
 import { CHECKSUM_BYTES } from '../codec/checksum.ts';
 import type { PeerHooks } from '../hooks.ts';
-import { answerOn } from './answering.ts';
+import { answerFor, answerOn } from './answering.ts';
 import { Connection, refuseFrame } from './connection.ts';
 import { AcceptorHandshake, type Channel, type Identity, type Introduction } from './handshake.ts';
 import { CHANNEL_PATH } from './paths.ts';
@@ -228,7 +228,7 @@ export class Listener {
       connection.useChecksums();
       connection.onFrame = refuseFrame;
       if (channel === 'question') {
-        this.#answer(connection, done.from);
+        this.#answer(connection, done);
         return;
       }
       leaveQueue();
@@ -241,12 +241,13 @@ export class Listener {
    * A connection for a question counts as pending until it ends. It has as much time for the question as for the
    * handshake.
    */
-  #answer(connection: Connection, from: NodeId): void {
-    const { answer, limits } = this.#options;
+  #answer(connection: Connection, asker: Introduction): void {
+    const { from } = asker;
+    const { me, answer, limits } = this.#options;
     if (answer === null) return;
     const onceAsked: PeerHooks['answer'] = (question) => {
       connection.keepAlive();
-      return answer(question, from);
+      return answerFor(asker, me, answer)(question, from);
     };
     void answerOn(connection, from, onceAsked, limits).then(() =>
       connection.finish(new TransportError('closed', 'the question is answered')),
