@@ -5,7 +5,13 @@
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 
 import { until } from '@seaworthy/test-support';
-import { etcdVersion, inDirectory, startEtcd, startServers } from '@seaworthy/test-support/servers';
+import {
+  etcdVersion,
+  inDirectory,
+  secretFlags,
+  startEtcd,
+  startServers,
+} from '@seaworthy/test-support/servers';
 
 import { ClusterRun } from './compare/cluster-run.ts';
 import { Requests } from './compare/requests.mjs';
@@ -120,7 +126,7 @@ for (let seed = from; seed <= to; seed++)
   await inDirectory(undefined, async (directory) => {
     const clusters = await Promise.all([
       startEtcd(directory, { program: flags.etcd }),
-      startServers(directory, { flags: ['--log-level', 'error'] }),
+      startServers(directory, { flags: ['--log-level', 'error', ...secretFlags(directory)] }),
     ]);
     const [theirs, ours] = await Promise.all(
       clusters.map((cluster) => new ClusterRun(cluster, seed).transcript(Number(flags.steps))),

@@ -19,6 +19,7 @@ export {
   type OpenStorage,
   type Orchestration,
 } from './node/member-options.ts';
+export { isAlone } from './node/membership-options.ts';
 export { Member, type MemberProgram } from './node/member.ts';
 export { Scrubber } from './node/scrubber.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from './membership/errors.ts';
@@ -31,7 +32,7 @@ export { Membership } from './membership/membership.ts';
 export type { Departure } from './membership/orchestration/departure.ts';
 export type { ObsoleteData } from './membership/orchestration/judge-data.ts';
 export type { Orchestrator } from './membership/orchestration/orchestrator.ts';
-export type { Change } from './membership/peer-requests.ts';
+export { changesMembers, encodeRefusal, type Change } from './membership/peer-requests.ts';
 export { peerTimeoutsFor } from './membership/peer-timeouts.ts';
 export type { PeerHooks } from './membership/peers.ts';
 export { doubling, Histogram } from './metrics/histogram.ts';
@@ -61,4 +62,4 @@ export { deduplicate } from './sessions/deduplicate.ts';
 export { Session, type AnswerFormat } from './sessions/session.ts';
 export { Sessions } from './sessions/sessions.ts';
 export { openReplica } from './replica/local-replica.ts';
-export { CLUSTER_ID_PREFIX, memberOptionsOf } from './replica/settings.ts';
+export { CLUSTER_ID_PREFIX, DEFAULT_ELECTION_TIMEOUT_MS, memberOptionsOf } from './replica/settings.ts';

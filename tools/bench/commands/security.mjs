@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 
 import { connect } from '@seaworthy/client';
 import { median, round, sum } from '@seaworthy/test-support';
+import { secretFlags } from '@seaworthy/test-support/servers';
 
 import { startSeaworthy } from '../clusters/seaworthy.mjs';
 import { cpuSeconds } from '../usage.mjs';
@@ -38,7 +39,7 @@ await withWorkplace(undefined, async ({ directory }) => {
   execFileSync(process.execPath, [CERTS, 'certs', tls, 'node']);
   const ca = readFileSync(join(tls, 'ca.crt'), 'utf8');
   // TLS is optional, so that the unencrypted status request that finds the leader still works.
-  const secure = ['--tls-dir', join(tls, 'node'), '--tls-optional'];
+  const secure = ['--tls-dir', join(tls, 'node'), '--tls-optional', ...secretFlags(directory)];
   const clusters = [];
   for (const [name, serverFlags, options] of [
     ['plain', [], {}],

@@ -1,10 +1,13 @@
 // Runs the built server on the data directories of an archive.
 import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { connect, type Client, type ClientOptions } from '@seaworthy/client';
 import { freePort, TestProcess, until } from '@seaworthy/test-support';
+import { secretFlags } from '@seaworthy/test-support/servers';
 
 import { peerAddresses } from './peer-addresses.ts';
 
@@ -44,13 +47,16 @@ export async function withServers<Result>(
   const endpoints: string[] = [];
   const processes: TestProcess[] = [];
   const clients: Client[] = [];
+  // The secret stays out of `folder`, which may become an archive.
+  const secrets = mkdtempSync(join(tmpdir(), 'seaworthy-secret-'));
+  const flags = [...FLAGS, ...secretFlags(secrets)];
   try {
     for (const [member, peer] of peers) {
       const endpoint = `127.0.0.1:${await freePort()}`;
       const identity = ['--node-id', member, '--cluster-id', clusterId, '--data-dir', join(folder, member)];
       const addresses = ['--cluster', cluster, '--listen-clients', endpoint, '--listen-peers', peer];
       endpoints.push(endpoint);
-      processes.push(new TestProcess(process.execPath, [SERVER, ...identity, ...addresses, ...FLAGS]));
+      processes.push(new TestProcess(process.execPath, [SERVER, ...identity, ...addresses, ...flags]));
     }
     for (const endpoint of endpoints) await untilReady(endpoint, processes);
     return await use({
@@ -65,6 +71,7 @@ export async function withServers<Result>(
   } finally {
     await Promise.all(clients.map((client) => client.close()));
     await Promise.all(processes.map((server) => server.stop('SIGKILL')));
+    rmSync(secrets, { recursive: true });
   }
 }
 

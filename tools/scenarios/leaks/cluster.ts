@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 import { MIB, until, withDeadline } from '@seaworthy/test-support';
-import { startServers } from '@seaworthy/test-support/servers';
+import { secretFlags, startServers } from '@seaworthy/test-support/servers';
 
 import { httpTo, type Target } from '../clients/client.ts';
 import { connectGrpc } from '../clients/grpc.ts';
@@ -51,7 +51,12 @@ export class Cluster {
       node,
       checkout,
       lines: true,
-      flags: [...Object.entries(FLAGS).flat().map(String), '--root-password-file', passwordFile],
+      flags: [
+        ...Object.entries(FLAGS).flat().map(String),
+        ...secretFlags(directory),
+        '--root-password-file',
+        passwordFile,
+      ],
       waitFor: 'readiness',
     });
     const cluster = new Cluster(

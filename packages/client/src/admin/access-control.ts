@@ -109,11 +109,12 @@ export class AccessControl {
   }
 
   /**
-   * Turns access control on. Fails with `root_required` if no user would be able to turn it off again.
+   * Turns access control on. Fails with `root_required` if no user would be able to turn it off again, and
+   * with `invalid_request` if the members use neither a secret nor TLS between them.
    *
    * With `strict`, compacting needs the role `root`. Renewing a lease then needs write permission for its keys, and
-   * listing leases needs read permission for their keys. `strict` is initially off, and keeps its current value if it
-   * is omitted.
+   * listing leases needs read permission for their keys. `strict` defaults to true, unless access control is on
+   * already, in which case the cluster keeps its rules.
    */
   async enable(options: CallOptions & { readonly strict?: boolean | undefined } = {}): Promise<AccessStatus> {
     checkEnableOptions('access.enable', options);

@@ -8,7 +8,6 @@ import {
   type EngineOptions,
   formatAddress,
   given,
-  isLoopback,
   type PeerTls,
   readCertificates,
 } from '@seaworthy/replica/internal';
@@ -16,6 +15,7 @@ import {
 import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admission/memory-budget.ts';
 import type { RateLimits } from '../admission/rate-limiter.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
+import { protectionMistakes, useOf } from '../server/protection.ts';
 import type { BrowserOptions } from '../server/server-options.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
@@ -65,6 +65,8 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   readonly advertisePeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | Uint8Array | null;
+  readonly secretOptional: boolean;
+  readonly insecure: boolean;
   readonly rootPassword?: string | undefined;
   readonly strictAccess?: boolean | undefined;
   readonly tls?: ClientTls | undefined;
@@ -142,7 +144,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
   const secret = readSecret(reading, input);
   const firstAccess = readFirstAccess(reading, input.readFile);
   checkTls(reading);
-  requireSecurity(reading);
+  checkProtection(reading);
   if (mistakes.length > 0) return { ok: false, mistakes: [...mistakes, ...warnings] };
   // Every option has a default. So if there is no mistake, every option except the secret has a value.
   const configuration = {
@@ -315,20 +317,23 @@ function checkTls(reading: Reading): void {
   if (values['peer-tls-name'] !== undefined) reading.complain('peer-tls-name', 'requires --tls-dir');
 }
 
-function requireSecurity(reading: Reading): void {
+function checkProtection(reading: Reading): void {
   const { values } = reading;
-  const isMeant = values.insecure !== false || values['secret-file'] !== undefined;
-  if (isMeant || values['tls-dir'] !== undefined) return;
-  for (const name of ['listen-clients', 'listen-lines', 'listen-peers', 'listen-health'] as const) {
-    const address = values[name];
-    if (address !== undefined && !isLoopback(address.host))
-      reading.complain(
-        name,
-        `${formatAddress(address)} is reachable from other machines, and any client that reaches it can ` +
-          `${name === 'listen-health' ? 'read the metrics' : 'read and change all data'}. ` +
-          'Set --tls-dir and --secret-file, or --insecure if the network is trusted',
-      );
-  }
+  const hasSecret = reading.isGiven('secret-file');
+  if (values['secret-optional'] === true && !hasSecret)
+    reading.complain('secret-optional', 'requires --secret-file');
+  const mistakes = protectionMistakes({
+    secret: useOf(hasSecret, values['secret-optional']),
+    peerTls: useOf(peerTlsDirectory(values) !== null, values['tls-optional']),
+    clientTls: useOf(values['tls-dir'] !== undefined, values['tls-optional']),
+    requiresClientCertificates: values['require-client-cert'] === true,
+    hasRootPassword: reading.isGiven('root-password-file'),
+    // An invalid value has been reported already.
+    isInsecure: values.insecure !== false,
+    isAlone: values.cluster === undefined || !hasOthers(values),
+    ports: values,
+  });
+  for (const [flag, what] of mistakes) reading.complain(flag, what);
 }
 
 function tlsOptions(options: Options): Pick<Configuration, 'tls' | 'peerTls'> {
@@ -375,6 +380,8 @@ function toConfiguration(
     advertisePeers: options['advertise-peers'],
     dataDirectory: options['data-dir'],
     secret,
+    secretOptional: options['secret-optional'],
+    insecure: options.insecure,
     ...tlsOptions(options),
     ...engineOptions(options),
     repair: saysRepair || hasOthers(options) ? options.repair : null,

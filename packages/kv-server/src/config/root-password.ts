@@ -12,8 +12,8 @@ export function readFirstAccess(
   readFile: Parameters<typeof readRootPassword>[1],
 ): { readonly rootPassword: string | undefined; readonly strictAccess: boolean | undefined } {
   const { 'root-password-file': path, 'strict-access': strictAccess } = reading.values;
-  if (strictAccess === true && !reading.isGiven('root-password-file'))
-    reading.complain('strict-access', 'requires --root-password-file; or run: seaworthy access on --strict');
+  if (strictAccess === true && reading.isGiven('strict-access') && !reading.isGiven('root-password-file'))
+    reading.complain('strict-access', 'requires --root-password-file; or run: seaworthy access on');
   const rootPassword = readRootPassword(path, readFile, (what) =>
     reading.complain('root-password-file', what),
   );

@@ -155,6 +155,10 @@ export const configurationSchema = z.strictObject({
     placeholder: 'path',
     defaultText: 'none',
   }),
+  'secret-optional': described(truth(), {
+    description: 'Also accept members without a secret, while a running cluster gains one',
+    default: false,
+  }),
   'root-password-file': described(path(), {
     description:
       'File with a password. A cluster without users creates the user root with it and turns access control on, before this node serves any client',
@@ -163,8 +167,8 @@ export const configurationSchema = z.strictObject({
   }),
   'strict-access': described(truth(), {
     description:
-      'When --root-password-file turns access control on, also stop users from compacting, and from listing or renewing the leases of others. A cluster that has users keeps its rules',
-    default: false,
+      'Whether --root-password-file selects the strict rules, which stop users from compacting, and from listing or renewing the leases of others. A cluster that has users keeps its rules',
+    default: true,
   }),
   'tls-dir': described(path(), {
     description:
@@ -209,7 +213,8 @@ export const configurationSchema = z.strictObject({
     defaultText: 'none',
   }),
   insecure: described(truth(), {
-    description: 'Allow non-loopback listen addresses without TLS or a secret',
+    description:
+      'Trust the network: let other machines reach a client port without access control or client certificates, and a peer port without a secret or TLS',
     default: false,
   }),
   'heartbeat-ms': described(wholeNumber(10, 60_000), {

@@ -16,7 +16,7 @@ it('a server told to listen on [::] listens on IPv4 if the kernel has no IPv6', 
   const { TCP } = (process as unknown as { binding(name: string): TcpBinding }).binding('tcp_wrap');
   const bind6 = vi.spyOn(TCP.prototype, 'bind6').mockReturnValue(-constants.errno.EAFNOSUPPORT);
   onTestFinished(() => bind6.mockRestore());
-  const server = await startAlone({ listenClients: ALL, listenPeers: ALL });
+  const server = await startAlone({ listenClients: ALL, listenPeers: ALL, insecure: true });
   onTestFinished(server.end);
   expect([server.clientAddress.host, server.peerAddress.host]).toEqual(['0.0.0.0', '0.0.0.0']);
   expect((await fetch(`${server.clientUrl}/livez`)).status).toBe(200);

@@ -2,7 +2,7 @@ import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 
 import type { KvServer } from '../server/kv-server.ts';
-import { ServerCluster } from '../testing/server-cluster.ts';
+import { SECRET, ServerCluster } from '../testing/server-cluster.ts';
 
 let cluster: ServerCluster;
 
@@ -22,14 +22,14 @@ async function send({ clientUrl }: KvServer, path: string, body?: object, token?
 }
 
 it('a node that restarts while the others are down enforces the access rules that it had when it stopped', async () => {
-  const [first] = (await cluster.startThree({ electionTimeoutMs: 1_000 })) as [KvServer];
+  const [first] = (await cluster.startThree({ secret: SECRET, electionTimeoutMs: 1_000 })) as [KvServer];
   const change = (path: string, body: object) =>
     until(path, () => send(first, path, body), { accept: ({ status }) => status === 200 || status === 401 });
   await change('/v1/users', { name: 'admin', roles: ['root'] });
   const { token } = JSON.parse((await change('/v1/tokens', { user: 'admin' })).text) as { token: string };
   await change('/v1/access', { enabled: true });
   await cluster.stop('n2', 'n3', 'n1');
-  const alone = await cluster.start('n1');
+  const alone = await cluster.start('n1', { secret: SECRET });
   const anonymous = await until('an answer', () => send(alone, READ), {
     accept: ({ status }) => status !== 503,
   });

@@ -93,7 +93,8 @@ beforeAll(async () => {
   );
   await grant([]);
   await asRoot('POST', '/v1/users', user('u', 'some'));
-  await asRoot('POST', '/v1/access', { enabled: true });
+  // What the strict rules add is tested in strict-access.test.ts.
+  await asRoot('POST', '/v1/access', { enabled: true, strict: false });
 });
 
 afterAll(async () => {

@@ -33,10 +33,13 @@ it("the strict access rules protect the history, the status and other users' lea
   };
   const lax = ['ok', 'ok', 'ok', 'ok', 'ok', true];
   const denied = 'permission denied';
-  expect(await outcomes()).toEqual(lax);
-  await root.access.enable({ strict: true });
-  expect(await root.access.enable()).toMatchObject({ strict: true });
-  expect(await outcomes()).toEqual(['ok', denied, denied, denied, 'user name is empty', false]);
+  const strict = ['ok', denied, denied, denied, 'user name is empty', false];
+  expect(await outcomes()).toEqual(strict);
   await root.access.enable({ strict: false });
+  // A cluster whose access control is on keeps its rules.
+  await root.access.enable();
   expect(await outcomes()).toEqual(lax);
+  await root.access.disable();
+  await root.access.enable();
+  expect(await outcomes()).toEqual(strict);
 });

@@ -50,6 +50,8 @@ export interface ConditionsOptions {
   readonly auditFailure?: (() => string | null) | undefined;
   /** Describes the problem if one of the listed nodes belongs to another cluster. Returns null otherwise. */
   readonly rival?: () => string | null;
+  /** Describes the problem if the protection of a port needs the operator. Returns null otherwise. */
+  readonly protection?: () => string | null;
   readonly certificates: readonly Pick<Certificates, 'expiry' | 'revocationsEndAt' | 'trouble'>[];
   readonly digests: Pick<DigestMonitor, 'diverged'>;
   /** A description of the problem for each member that is too small to hold the data. */
@@ -124,6 +126,7 @@ export class Conditions {
       ['data-directory', () => this.#checkDirectory()],
       ['audit-log', () => this.#checkAuditLog()],
       ['rival-cluster', () => options.rival?.() ?? null],
+      ['protection', () => options.protection?.() ?? null],
     ]);
     this.#examineDisk();
     this.#cancel = every(clock, CHECK_MS, () => this.check());

@@ -82,6 +82,8 @@ export class NodeMonitor {
   quotaSetBy = (): string[] => [];
   /** Whether clients are refused until the user root exists. */
   awaitsRoot = (): boolean => false;
+  /** Why the node serves no client, or is about to stop, because a port lacks protection; null otherwise. */
+  whyUnprotected = (): string | null => null;
   /** Whether the feature level is about to rise. */
   isLevelDue = (): boolean => false;
   /** The time at which this process started. It distinguishes the process from earlier runs of the same node. */
@@ -218,6 +220,7 @@ export class NodeMonitor {
     // Without a leader, only the check named `leader` fails. An operator who wants to ignore a missing leader therefore
     // needs to exclude only that check.
     const lacksReads = leader !== null && this.reads?.isServing === false;
+    const unprotected = this.whyUnprotected();
     return [
       { name: 'recovered', ok: this.node !== null, detail: this.node === null ? this.activity : 'yes' },
       { name: 'leader', ok: leader !== null, detail: leader ?? `none is known${why}` },
@@ -230,6 +233,7 @@ export class NodeMonitor {
       this.#checkDisk(SLOW_WRITE_MS),
       this.#checkLevel(leader !== null),
       ...(this.awaitsRoot() ? [{ name: 'root-user', ok: false, detail: AWAITS_ROOT.message }] : []),
+      ...(unprotected === null ? [] : [{ name: 'protection', ok: false, detail: unprotected }]),
       { name: 'space', ok: !this.#isFull, detail: this.#isFull ? FULL : 'space for the log is available' },
       { name: 'not-stopping', ok: !this.stopping, detail: this.stopping ? 'is stopping' : 'runs' },
       { name: 'node', ok: this.failure === null, detail: this.failure?.message ?? 'has not failed' },

@@ -26,6 +26,8 @@ const NAMES: OptionNames<KvServerOptions> = {
   allowedOrigins: true,
   dataDirectory: true,
   secret: true,
+  secretOptional: true,
+  insecure: true,
   rootPassword: true,
   strictAccess: true,
   onNewCluster: true,

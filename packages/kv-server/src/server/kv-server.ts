@@ -37,6 +37,7 @@ import { Backups } from '../service/backups.ts';
 import { createService } from '../service/intercept/intercepted-service.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
+import { AWAITS_ACCESS, AWAITS_ROOT } from '../service/refusals.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { checkOptionNames } from './check-option-names.ts';
@@ -50,6 +51,7 @@ import { MemoryReports } from './memory-reports.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
+import { ProtectionGuard } from './protection-guard.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 
 /**
@@ -79,6 +81,7 @@ export class KvServer {
   readonly #backups: Backups;
   #trimmer: DiskTrimmer | null = null;
   readonly #rootCreator: RootCreator | null;
+  readonly #protection: ProtectionGuard;
   readonly #tracer: Tracer | null;
   #listener: ClientApis | null = null;
   readonly #certificates: Certificates[] = [];
@@ -100,6 +103,7 @@ export class KvServer {
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
     stateMachine.capacities = options.capacities;
     this.#stateMachine = stateMachine;
+    this.#protection = this.#guardPorts();
     this.#monitor = new NodeMonitor({ clusterId, clock, stateMachine, findUrl });
     this.#memoryReports = stateMemory && new MemoryReports(clock, stateMemory, () => this.#member);
     const members = { node: () => this.node, transport: () => this.#memoryReports };
@@ -144,7 +148,11 @@ export class KvServer {
       password === undefined
         ? null
         : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
-    this.#monitor.awaitsRoot = () => this.#service.privileges.guard.awaitsUsers;
+    const { guard } = this.#service.privileges;
+    guard.whyNotTurned = (isOn) => this.#protection.whyNotTurned(isOn);
+    this.#monitor.awaitsRoot = () => guard.whyClosed === AWAITS_ROOT;
+    this.#monitor.whyUnprotected = () =>
+      guard.whyClosed === AWAITS_ACCESS ? AWAITS_ACCESS.message : this.#protection.whyUnfit;
     this.#monitor.isLevelDue = () => stateMachine.level < Math.max(SERVING_LEVEL, this.#member.possibleLevel);
     this.#native = new NativeApi({
       service: this.#service,
@@ -221,7 +229,8 @@ export class KvServer {
 
   /**
    * Resolves once this node is serving, which means that it has caught up with a leader and offers every operation that
-   * all members support. Rejects with `stopped` if the node stops first.
+   * all members support. Rejects with `stopped` if the node stops first, or with `invalid_argument` if it stops because
+   * a port lacks protection.
    */
   async ready(): Promise<void> {
     while (!this.#hasEnded) {
@@ -229,6 +238,8 @@ export class KvServer {
       if (this.#service.leader !== null) await pause(this.#options.clock, READY_MS);
       else await new Promise<void>((resolve) => this.#onceLed.push(resolve));
     }
+    const { failure } = this;
+    if (failure instanceof RaftError && failure.code === 'invalid_argument') throw failure;
     throw new RaftError('stopped', 'the server ended before it was ready');
   }
 
@@ -269,6 +280,8 @@ export class KvServer {
     const { random, openStorage, dataDirectory } = this.#options;
     if (openStorage === undefined) await assertServerDirectory(dataDirectory);
     const accounts = new Accounts(this.#service.privileges, this.#stateMachine, random);
+    const certificates = this.#keep('clients', await openClientCertificates(this.#options));
+    this.#service.privileges.guard.requiresAccess = this.#protection.needsAccess;
     // The APIs open first, so that health checks are answered during recovery.
     this.#listener = await openApis(this.#options, {
       service: this.#service,
@@ -280,10 +293,27 @@ export class KvServer {
       accounts,
       backups: this.#backups,
       defragment: async () => (await this.#trimmer?.defragment()) ?? false,
-      certificates: this.#keep(await openClientCertificates(this.#options)),
+      certificates,
     });
     this.#monitor.connections = () => this.#listener?.connections ?? 0;
     await this.#member.open();
+    if (this.#protection.decidesAlone && this.node !== null) await this.ready();
+  }
+
+  #guardPorts(): ProtectionGuard {
+    return new ProtectionGuard(this.#options, {
+      machine: this.#stateMachine,
+      member: () => this.#member,
+      hasCaughtUp: () => this.#reads?.hasRead === true,
+      catchUpIfLeading: async () => {
+        // If this fails, the node no longer leads, and the new leader decides.
+        if (this.#service.leads) await this.#service.privileges.catchUp().catch(() => undefined);
+      },
+      onRefused: (error) => {
+        this.#stopped ??= this.#close();
+        this.#onRefused(error);
+      },
+    });
   }
 
   #program(): MemberProgram<Replies> {
@@ -303,6 +333,7 @@ export class KvServer {
         adoptsLegacyData: true,
         servesLocalReads: true,
         stateMemory: this.#options.stateMemory?.(),
+        assertMayFound: () => this.#protection.assertMayFound(),
         whyTooSmall: (stateMemory) => this.#memory?.whyTooSmall(stateMemory) ?? null,
       },
       openLog: (storage) => {
@@ -320,12 +351,15 @@ export class KvServer {
         return monitor.log;
       },
       extendHooks: (hooks) =>
-        withDigests(withHandover(this.#memoryReports?.extend(hooks) ?? hooks, this.#service), this.#digests),
+        withDigests(
+          withHandover(this.#protection.extend(this.#memoryReports?.extend(hooks) ?? hooks), this.#service),
+          this.#digests,
+        ),
       wrapTransport: (transport) => {
         monitor.meters.peers.attach(transport);
         return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
       },
-      onCertificates: (certificates) => this.#keep(certificates),
+      onCertificates: (certificates) => this.#keep('peers', certificates),
       onMembership: (membership) => {
         monitor.membership = membership;
         membership.isServing = () => monitor.isServing;
@@ -342,22 +376,27 @@ export class KvServer {
         );
         this.#wakeReady();
         this.#rootCreator?.start();
+        this.#protection.start();
         const { network, membership } = this.#member;
         const identity = membership?.memberIdentity?.identity ?? '';
         if (network !== null) this.#digests.attach({ node, network, identity });
       },
       onEvent: (event) => this.#onEvent(event),
-      onRefused: (error) => {
-        monitor.failure = error;
-        this.#endReady();
-        this.#options.onFailure(error);
-      },
+      onRefused: (error) => this.#onRefused(error),
     };
+  }
+
+  #onRefused(error: Error): void {
+    this.#monitor.failure = error;
+    this.#endReady();
+    this.#options.onFailure(error);
   }
 
   async #changeMembers(change: Change): Promise<unknown> {
     if (this.#member.membership === null)
       throw new MembershipError('no_leader', 'this server is still recovering, or does not support members');
+    const why = change.type === 'add' ? this.#protection.whyNoNewMembers : null;
+    if (why !== null) throw new MembershipError('not_joinable', why);
     return await this.#member.membership.change(change);
   }
 
@@ -372,6 +411,7 @@ export class KvServer {
       findMissing: async () => (await storage.findMissing?.()) ?? null,
       auditFailure: this.#options.audit?.failure,
       rival: () => this.#member.rival,
+      protection: () => this.#protection.problem,
       certificates: this.#certificates,
       digests: this.#digests,
       smallMembers: () => this.#memory?.problems ?? [],
@@ -380,8 +420,10 @@ export class KvServer {
     });
   }
 
-  #keep(certificates: Certificates | null): Certificates | null {
-    if (certificates !== null) this.#certificates.push(certificates);
+  #keep(use: 'clients' | 'peers', certificates: Certificates | null): Certificates | null {
+    if (certificates === null) return null;
+    this.#certificates.push(certificates);
+    if (certificates.current.context.ca === undefined) this.#protection.onMissingAuthority(use);
     return certificates;
   }
 
@@ -448,6 +490,7 @@ export class KvServer {
     await this.#member.stopTasks();
     this.#digests.stop();
     this.#rootCreator?.stop();
+    this.#protection.stop();
     this.#endReady();
     this.#monitor.conditions?.stop();
     this.#backups.close();

@@ -56,7 +56,7 @@ it('a cluster reaches the serving level although one of its members has never co
 it('`ready` resolves only once the user root exists, because clients are refused until then', async () => {
   const server = await cluster.start('n1', { rootPassword: 'a long enough password' });
   await server.ready();
-  expect(server.service.privileges.guard.awaitsUsers).toBe(false);
+  expect(server.service.privileges.guard.whyClosed).toBeNull();
 });
 
 it('a server that is stopping fails every health route', async () => {

@@ -105,11 +105,21 @@ export interface KvServerOptions extends EngineOptions {
   /** The shared secret with which the nodes authenticate each other. Default: none. */
   readonly secret?: string | Uint8Array | null;
   /**
+   * Whether members without a secret are accepted too, while the nodes of a running cluster gain `secret` in turn.
+   * Default false.
+   */
+  readonly secretOptional?: boolean | undefined;
+  /**
+   * Whether ports that other machines can reach may be unprotected. By default, such a client port needs access control
+   * or required client certificates, and such a peer port needs `secret` or `peerTls`.
+   */
+  readonly insecure?: boolean | undefined;
+  /**
    * If the cluster has no users, the server creates the user `root` with this password and turns access control on.
    * Until the cluster has users, this server refuses clients with `busy`. Default: none.
    */
   readonly rootPassword?: string | undefined;
-  /** Whether the access control that `rootPassword` turns on has the strict rules. Default false. */
+  /** Whether the access control that `rootPassword` turns on has the strict rules. Default true. */
   readonly strictAccess?: boolean | undefined;
   /** @internal Called in place of forming a new cluster. The server should then be stopped. */
   readonly onNewCluster?: () => void;
@@ -236,6 +246,8 @@ type OptionalParts =
   | 'delaysCommits'
   | 'rootPassword'
   | 'strictAccess'
+  | 'secretOptional'
+  | 'insecure'
   | 'advertiseClients'
   | 'allowedHosts'
   | 'allowedOrigins'

@@ -26,6 +26,12 @@ export const AWAITS_ROOT: ErrorReply = refusal(
   'the user root has not been created yet; that requires a leader, and all members must run this release',
 );
 
+/** The refusal of a server whose client port needs access control, while access control is off. */
+export const AWAITS_ACCESS: ErrorReply = refusal(
+  'busy',
+  'this server serves clients only while access control is on, because other machines can reach it',
+);
+
 /**
  * The refusal from a server whose data and access rules may be older than they were before the server was last started.
  */

@@ -6,7 +6,7 @@ import { afterAll, beforeAll } from 'vitest';
 
 import type { KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
-import { ServerCluster } from './server-cluster.ts';
+import { SECRET, ServerCluster } from './server-cluster.ts';
 
 /** Slow enough that a busy machine causes few elections. */
 export const PAGE_TIMING = { heartbeatMs: 30, electionTimeoutMs: 300 };
@@ -43,7 +43,7 @@ export class LivePageFixture {
   /** Starts or restarts a member, always at the same address. */
   boot(name: string): Promise<KvServer> {
     const listenClients = { host: '127.0.0.1', port: this.#ports[this.#names.indexOf(name)] ?? 0 };
-    return this.cluster.start(name, { ...PAGE_TIMING, listenClients, ...this.#options });
+    return this.cluster.start(name, { ...PAGE_TIMING, secret: SECRET, listenClients, ...this.#options });
   }
 
   /** Reloads the page, at a fragment such as `#/keys`. */

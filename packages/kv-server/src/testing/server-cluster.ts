@@ -9,6 +9,9 @@ import { freePort, until, withDeadline } from '@seaworthy/test-support';
 import { startServer, type KvServer } from '../server/kv-server.ts';
 import type { KvServerOptions } from '../server/server-options.ts';
 
+/** A secret for the clusters of tests that turn access control on. */
+export const SECRET = 'the secret of the nodes';
+
 /** Whole servers in the test's own process, on real sockets and files. For servers as processes, see `process-cluster.ts`. */
 export class ServerCluster {
   /** A temporary directory. It holds each server's data in a subdirectory that is named after the server. */

@@ -61,6 +61,8 @@ export interface BootstrapOptions {
    * join it.
    */
   readonly onNewCluster?: (() => void) | undefined;
+  /** Called when the node has found no cluster and would be a founder. It throws if the node must not be one. */
+  readonly assertMayFound?: () => void;
 }
 
 interface Responder {
@@ -164,8 +166,10 @@ export class Bootstrap {
     if (doubt !== null) return this.#wait(doubt);
     switch (this.#mode.kind) {
       case 'listed':
+        this.#options.assertMayFound?.();
         return this.#beginListed(this.#mode.members, others, silent);
       case 'expected': {
+        this.#options.assertMayFound?.();
         const { count, wanted } = this.#mode;
         const missing = wanted === undefined ? null : await whoIsMissing(wanted, Object.keys(this.#sees));
         return missing === null ? this.#beginExpected(count, met, others) : this.#wait(missing);

@@ -83,6 +83,12 @@ export function parsePeerRequest(value: unknown): PeerRequest {
   );
 }
 
+/** Whether a request, as it was received, asks to change the members or the leader. */
+export function changesMembers(value: unknown): boolean {
+  const { data } = peerRequest.safeParse(value);
+  return data?.ask === 'change' && data.change.type !== 'list';
+}
+
 const who = z.object({
   name: id,
   life,

@@ -14,7 +14,7 @@ export interface Housekeeping {
 }
 
 /** The traits that differ between the two programs that run members, which are the server and `startReplica`. */
-export interface ProgramTraits {
+export interface ProgramTraits extends Pick<BootstrapOptions, 'assertMayFound'> {
   readonly clientUrl: () => string;
   /** The feature level of the cluster. */
   readonly level: () => number;

@@ -76,6 +76,7 @@ export interface MemberOptions extends EngineOptions {
   readonly listenPeers: Address;
   readonly dataDirectory: string;
   readonly secret: string | Uint8Array | null;
+  readonly secretOptional?: boolean | undefined;
   readonly peerTls?: PeerTls | undefined;
   readonly repair?: boolean;
   readonly scrubEveryMs: number;

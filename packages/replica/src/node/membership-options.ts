@@ -13,7 +13,11 @@ export function membersIn({ members, id, listenPeers }: MemberOptions): Readonly
 }
 
 /** Whether no option names other nodes. */
-export function isAlone({ members, discover, join }: MemberOptions): boolean {
+export function isAlone({
+  members,
+  discover,
+  join,
+}: Pick<MemberOptions, 'members' | 'discover' | 'join'>): boolean {
   return (members?.size ?? 1) < 2 && discover === undefined && join === undefined;
 }
 

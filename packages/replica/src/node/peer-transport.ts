@@ -6,6 +6,7 @@ import {
 } from '@seaworthy/transport-ws';
 
 import type { Membership } from '../membership/membership.ts';
+import { changesMembers } from '../membership/peer-requests.ts';
 import { peerTimeoutsFor, type PeerTimeouts } from '../membership/peer-timeouts.ts';
 import type { PeerHooks } from '../membership/peers.ts';
 import type { Certificates } from '../tls/certificates.ts';
@@ -15,12 +16,15 @@ import type { MemberOptions } from './member-options.ts';
 
 /** Creates the WebSocket transport to the other nodes. `certificates` is null if the connections are not encrypted. */
 export function createPeerTransport(
-  { id, clusterId, listenPeers, secret, clock, random, peerTls, electionTimeoutMs, onWarning }: MemberOptions,
+  options: MemberOptions,
   hooks: PeerHooks | null,
   membership: Membership | null,
   certificates: Certificates | null,
   remedies: Remedies,
 ): WebSocketTransport {
+  const { id, clusterId, listenPeers, secret, clock, random, peerTls, electionTimeoutMs, onWarning } =
+    options;
+  const mayAsk = (request: unknown): boolean => !changesMembers(request);
   const tls = peerTls && certificates && transportTls(certificates.current, peerTls);
   const transport = createWebSocketTransport({
     id,
@@ -29,6 +33,7 @@ export function createPeerTransport(
     peers: {},
     limits: limitsFor(peerTimeoutsFor(electionTimeoutMs)),
     ...(secret === null ? {} : { secret }),
+    ...(options.secretOptional === true ? { optionalSecret: { mayAsk } } : {}),
     ...(tls ? { tls } : {}),
     ...hooks,
     clock,

@@ -3,4 +3,4 @@
 export { etcdVersion, spawnEtcd, startEtcd } from './etcd.ts';
 export { inDirectory } from './in-directory.ts';
 export { forkProgram, killAll, outputOf, spawnProgram, stop, stopAll } from './processes.ts';
-export { spawnServer, startServers, status, untilReady } from './seaworthy.ts';
+export { secretFlags, spawnServer, startServers, status, untilReady } from './seaworthy.ts';

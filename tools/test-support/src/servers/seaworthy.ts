@@ -1,4 +1,5 @@
 import type { ChildProcess, StdioOptions } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -52,6 +53,13 @@ export interface Servers extends Cluster {
   readonly restart: (position: number, checkout?: string) => ChildProcess;
   /** Starts an additional node, which joins the cluster. Resolves once the node is a voter. */
   readonly add: (timeoutSeconds: number) => Promise<void>;
+}
+
+/** Writes a secret into `directory`, and returns the flags that give it to a node. Access control needs one. */
+export function secretFlags(directory: string): readonly string[] {
+  const file = join(directory, 'secret');
+  writeFileSync(file, 'the secret of the nodes');
+  return ['--secret-file', file];
 }
 
 /** Starts one node on `directory/ID` through the command that users run, and does not wait for it. */

@@ -45,6 +45,7 @@ async function startSite(): Promise<Site> {
       startServer({
         nodeId,
         members,
+        secret: 'the secret of the nodes',
         listenPeers,
         listenClients: at(position),
         advertiseClients,

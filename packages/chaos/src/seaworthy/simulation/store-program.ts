@@ -50,7 +50,7 @@ export class StoreProgram implements Program<KvServer> {
       ...(this.#limits === undefined ? {} : limitOptions(this.#limits)),
       ...(this.#accessLoad && accessOptions(this.#accessLoad, context, (entries) => this.onApply(entries))),
       ...(createTransport === null
-        ? { listenClients: { host, port: CLIENT_PORT } }
+        ? { listenClients: { host, port: CLIENT_PORT }, secret: 'the secret of the nodes', insecure: true }
         : { createTransport, ...this.#withoutListeners(host) }),
       onWarning: ({ component, code, message }) => {
         if (code === 'diverged' || code === 'digest_failed') this.onDiverged(`${host} says that ${message}`);

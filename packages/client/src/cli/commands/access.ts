@@ -12,7 +12,7 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
     .addHelpText(
       'after',
       '\nTo protect a cluster: create a user with the role root, then turn access control on:\n' +
-        '  seaworthy user set admin --role root\n  seaworthy access on --strict\n' +
+        '  seaworthy user set admin --role root\n  seaworthy access on\n' +
         'From then on, use --user admin, or SEAWORTHY_TOKEN.',
     );
   access
@@ -22,7 +22,10 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
   access
     .command('on')
     .description('require a user with the matching permission for every request')
-    .option('--strict', 'also require rights to compact, and to list and renew leases')
+    .option(
+      '--strict',
+      'require rights to compact, and to list and renew leases; the default when it was off',
+    )
     .option('--no-strict', 'let every user compact, and list and renew leases')
     .action(async ({ strict }: { readonly strict?: boolean }) =>
       report(context, await context.client().access.enable({ ...callOptions(context), strict })),

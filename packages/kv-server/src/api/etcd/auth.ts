@@ -2,7 +2,6 @@ import { ROOT } from '../../machine/access/access.ts';
 import { isSameRange, type PermissionText } from '../../machine/access/changes.ts';
 import type { Accounts, BcryptHash } from '../../service/auth/accounts.ts';
 import { whyUnusable } from '../../service/auth/bcrypt.ts';
-import { AWAITS_ROOT } from '../../service/refusals.ts';
 import type { Message } from '../grpc/message-type.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -153,7 +152,7 @@ class EtcdAuth {
     await privileges.catchUp();
     // A client that is told "not enabled" continues without a token, and would be refused a moment later.
     // oxlint-disable-next-line typescript/only-throw-error -- `asEtcd` retries this refusal
-    if (privileges.guard.awaitsUsers) throw AWAITS_ROOT;
+    if (privileges.guard.whyClosed !== null) throw privileges.guard.whyClosed;
     if (!this.#store.machine.access.isOn)
       throw etcdError('failedPrecondition', 'authentication is not enabled');
     const token = await this.#accounts.login({ ...caller, credentials: [name, password] }, TOKEN_MS);

@@ -1,7 +1,7 @@
 import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
 import type { Limit, LimitRefusal } from '../../machine/refused.ts';
-import { AWAITS_ROOT, RECOVERING } from '../../service/refusals.ts';
+import { AWAITS_ACCESS, AWAITS_ROOT, RECOVERING } from '../../service/refusals.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
 /** An error with etcd's message. Clients compare these texts exactly, so they must not change. */
@@ -54,7 +54,7 @@ function detailOf(code: ErrorCode, message: string, limit?: Limit): string {
  */
 export function codeOf(refusal: ErrorReply): ErrorCode {
   if (refusal === RECOVERING) return 'not_leader';
-  return refusal === AWAITS_ROOT ? 'upgrade_incomplete' : refusal.code;
+  return refusal === AWAITS_ROOT || refusal === AWAITS_ACCESS ? 'upgrade_incomplete' : refusal.code;
 }
 
 /**

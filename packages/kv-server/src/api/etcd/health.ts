@@ -10,7 +10,13 @@ import type { EtcdStore } from './store.ts';
 /** A read that takes longer fails its check. */
 const READ_TIMEOUT_MS = 5_000;
 /** The checks of `/readyz` that can fail while reads still succeed. */
-const BEYOND_READS: ReadonlySet<string> = new Set(['disk', 'feature-level', 'root-user', 'not-stopping']);
+const BEYOND_READS: ReadonlySet<string> = new Set([
+  'disk',
+  'feature-level',
+  'root-user',
+  'protection',
+  'not-stopping',
+]);
 
 export interface EtcdHealthOptions {
   readonly store: EtcdStore;

@@ -24,7 +24,8 @@ export const accessBody = z
   .strictObject({
     enabled: z.boolean(),
     strict: z.boolean().optional().openapi({
-      description: 'Whether compacting, and listing and renewing leases, need rights. Default: unchanged.',
+      description:
+        'Whether compacting, and listing and renewing leases, need rights. Default: true, or unchanged if access control is on already.',
     }),
   })
   .refine(({ enabled, strict }) => enabled || strict === undefined, 'strict needs enabled to be true')

@@ -35,6 +35,7 @@ const CONDITIONS = new Map<string, { title: string; isBad?: boolean; isOfCluster
   ['diverged', { title: 'The members’ data differs', isBad: true, isOfCluster: true }],
   ['data-directory', { title: 'The data directory was deleted', isBad: true }],
   ['audit-log', { title: 'The audit log cannot be written', isBad: true }],
+  ['protection', { title: 'A port is not fully protected', isBad: true }],
   ['rival-cluster', { title: 'A listed node runs another cluster', isBad: true }],
   ['lost-writes', { title: 'Acknowledged writes were lost', isBad: true, isOfCluster: true }],
   ['alarm', { title: 'An alarm is active', isBad: true, isOfCluster: true }],

@@ -4,7 +4,7 @@ import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts
 import { lacksRoot, whyChangeDenied, whyDenied, WRONG_TOKEN } from '../../machine/access/judge.ts';
 import type { Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { AWAITS_ROOT, refusal } from '../refusals.ts';
+import { AWAITS_ACCESS, AWAITS_ROOT, refusal } from '../refusals.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import type { Passwords } from './passwords.ts';
@@ -28,6 +28,10 @@ export class AccessGuard {
   readonly authenticator: Authenticator;
   /** Whether clients are refused for as long as there are no users. */
   requiresUsers = false;
+  /** Whether clients are refused for as long as access control is off. */
+  requiresAccess = false;
+  /** Why access control must not be turned on or off, given how the ports are protected; null if it may be. */
+  whyNotTurned: (isOn: boolean) => string | null = () => null;
   readonly #machine: KvStateMachine;
   readonly #command = new CommandReader();
   readonly #catchUp: CatchUp;
@@ -45,11 +49,13 @@ export class AccessGuard {
 
   /** Whether requests have to be authorised. */
   get isOn(): boolean {
-    return this.#machine.access.isOn || this.awaitsUsers;
+    return this.#machine.access.isOn || this.whyClosed !== null;
   }
 
-  get awaitsUsers(): boolean {
-    return this.requiresUsers && this.#machine.access.users.size === 0;
+  /** The refusal that every client gets until access control is on; null if clients are served. */
+  get whyClosed(): ErrorReply | null {
+    if (this.requiresUsers && this.#machine.access.users.size === 0) return AWAITS_ROOT;
+    return this.requiresAccess && !this.#machine.access.isOn ? AWAITS_ACCESS : null;
   }
 
   /** The caller's user name; null if the caller is not authenticated or access control is off. */
@@ -105,7 +111,7 @@ export class AccessGuard {
 
   #judge(caller: Caller, done: OnVerdict, whyNot: (sender: Sender) => ErrorReply | null): void {
     if (!this.isOn) return done(null);
-    if (this.awaitsUsers) return done(AWAITS_ROOT);
+    if (!this.#machine.access.isOn) return done(this.whyClosed);
     this.#find(caller, (identity) => {
       if ('code' in identity) done(identity);
       else done(whyNot(identity), identity);

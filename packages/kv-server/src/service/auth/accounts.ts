@@ -59,11 +59,14 @@ export class Accounts {
   }
 
   /**
-   * Turns access control on or off. `strict` chooses whether the strict rules apply. By default, the current choice is
-   * kept.
+   * Turns access control on or off. `strict` chooses whether the strict rules apply. By default they do, unless
+   * access control is on already, in which case it keeps its rules.
    */
   async enable(caller: Caller, enabled: boolean, strict?: boolean): Promise<void> {
-    await this.#change(caller, enabled ? { do: 'enable', strict } : { do: 'disable' });
+    if (!enabled) return await this.#change(caller, { do: 'disable' });
+    await this.#privileges.requireRoot(caller, 'enable');
+    const { isOn, isStrict } = this.#machine.access;
+    await this.#privileges.request(caller, { do: 'enable', strict: strict ?? (!isOn || isStrict) });
   }
 
   async users(caller: Caller): Promise<{ name: string; roles: readonly string[]; hasPassword: boolean }[]> {

@@ -179,12 +179,17 @@ export class Privileges {
     );
   }
 
+  #whyUnsafe({ do: what }: AccessChange): string | null {
+    const turnsOn = what === 'enable' || what === 'create-root';
+    return turnsOn || what === 'disable' ? this.#options.guard.whyNotTurned(turnsOn) : null;
+  }
+
   async #write(
     caller: Caller | null,
     change: AccessChange,
     begin: (respond: ReplyCallback) => void,
   ): Promise<void> {
-    const why = whyInvalid(change);
+    const why = whyInvalid(change) ?? this.#whyUnsafe(change);
     const name = subjectOf(change);
     await settled((respond) => {
       if (why !== null) return respond({ ok: false, refusal: refusal('invalid_request', why) });

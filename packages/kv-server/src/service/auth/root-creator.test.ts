@@ -4,7 +4,7 @@ import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { readRootPassword } from '../../config/root-password.ts';
 import { decodeAccess, encodeAccess } from '../../machine/access/changes.ts';
 import type { KvServer } from '../../server/kv-server.ts';
-import { ServerCluster } from '../../testing/server-cluster.ts';
+import { SECRET as secret, ServerCluster } from '../../testing/server-cluster.ts';
 
 const rootPassword = 'the first password';
 let cluster: ServerCluster;
@@ -26,22 +26,22 @@ function untilStatus(status: number, ...request: Parameters<typeof statusOf>): P
 
 it('a follower with a root password turns access control on, and serves no client until then', async () => {
   await cluster.setMembers('n1', 'n2');
-  await Promise.all([cluster.start('n1'), cluster.start('n2')]);
+  await Promise.all([cluster.start('n1', { secret }), cluster.start('n2', { secret })]);
   await cluster.leader();
   await until('both to have their data', () => [...cluster.servers.values()].every(({ node }) => node));
   await cluster.stop('n1', 'n2');
 
   // Without a leader, n2 cannot create the user root. It must still refuse these requests, although it could answer
   // them from its own data.
-  const n2 = await cluster.start('n2', { rootPassword, electionTimeoutMs: 600_000 });
+  const n2 = await cluster.start('n2', { secret, rootPassword, electionTimeoutMs: 600_000 });
   expect(await statusOf(n2, '/v1/kv/a?consistency=serializable')).toBe(503);
   expect(await statusOf(n2, '/v1/users')).toBe(503);
   expect(await (await fetch(`${n2.clientUrl}/readyz`)).text()).toContain('root has not been created');
   await cluster.stop('n2');
 
   const [n1] = await Promise.all([
-    cluster.start('n1'),
-    cluster.start('n2', { rootPassword, electionTimeoutMs: 1000 }),
+    cluster.start('n1', { secret }),
+    cluster.start('n2', { secret, rootPassword, electionTimeoutMs: 1000 }),
   ]);
   await untilStatus(401, n1, '/v1/users');
   await untilStatus(200, n1, '/v1/users', {

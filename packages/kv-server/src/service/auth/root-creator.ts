@@ -25,6 +25,8 @@ export interface RootCreatorOptions {
 export class RootCreator {
   readonly #options: RootCreatorOptions;
   #hash: string | null = null;
+  /** The reason for waiting that was reported last. */
+  #obstacle: string | null = null;
   #cancel: () => void = () => undefined;
   #isStopped = false;
 
@@ -58,7 +60,12 @@ export class RootCreator {
       if (!machine.access.isOn) onWarning({ component: 'server', code: 'access_off', message: ACCESS_OFF });
       return true;
     }
-    const strict = this.#options.strictAccess === true ? true : undefined;
+    const why = service.privileges.guard.whyNotTurned(true);
+    if (why !== null && why !== this.#obstacle)
+      onWarning({ component: 'server', code: 'waiting', message: `waits to create the user root: ${why}` });
+    this.#obstacle = why;
+    if (why !== null) return false;
+    const strict = this.#options.strictAccess ?? true;
     const salt = Uint32Array.from({ length: SALT_WORDS }, () => random.uint32());
     this.#hash ??= await service.privileges.passwords.hash(password, new Uint8Array(salt.buffer));
     await service.privileges.change(null, { do: 'create-root', password: this.#hash, strict });

@@ -50,10 +50,7 @@ export function chooseCall(
       users.get(ROOT)?.roles.includes(ROOT) === true ? 0 : 20,
       () => setUser(ROOT, passwords.invent(), [ROOT]),
     ],
-    [
-      isOn ? 1.5 : 15,
-      () => ({ do: 'enable', strict: random.chance(0.75) ? random.chance(0.65) : undefined }),
-    ],
+    [isOn ? 1.5 : 15, () => ({ do: 'enable', strict: random.chance(0.65) })],
     [0.3, () => ({ do: 'disable' })],
     [4, () => setUser(random.pick(USERS.slice(1)), passwords.invent(), someRoles())],
     [2, () => setUser(user, random.chance(0.8) ? passwords.invent() : null)],

@@ -41,7 +41,7 @@ export function readAccess(database: BoltFile, findings: Findings): Access {
   if (!isAuthOn(database)) return access;
   if (locksOut(access, { do: 'enable' }, 0))
     findings.warn('no user with the role root has a password, so root needs a client certificate');
-  apply('authentication', { do: 'enable' }, null);
+  apply('authentication', { do: 'enable', strict: true }, null);
   return access;
 }
 
