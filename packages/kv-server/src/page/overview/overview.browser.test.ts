@@ -3,6 +3,7 @@ import type { Locator } from 'playwright-core';
 import { expect, it } from 'vitest';
 
 import { describeLivePage, PAGE_TIMING } from '../../testing/describe-live-page.ts';
+import { SECRET } from '../../testing/server-cluster.ts';
 
 // The tests must run in this order. They share one cluster, which starts out healthy and finally loses its majority.
 describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
@@ -128,6 +129,7 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.cluster.servers.get('n3')?.stop();
     const port = await freePort();
     const newcomer = await live.cluster.start('n4', {
+      secret: SECRET,
       join: [],
       listenPeers: { host: '127.0.0.1', port },
       listenClients: { host: '127.0.0.1', port: 0 },
