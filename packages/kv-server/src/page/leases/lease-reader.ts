@@ -95,7 +95,7 @@ export class LeaseReader {
    */
   survey(): Promise<Survey> {
     return cache.get('survey', async () => {
-      const { leases: ids } = await requestJson<{ leases: number[] }>('v1/leases', { signal: this.#signal });
+      const ids = await this.#ids();
       const sample = ids.length <= BATCH ? ids : [...ids.slice(0, BATCH / 2), ...ids.slice(-BATCH / 2)];
       const { keys, isPartial } = this.seesAllKeys
         ? { keys: await this.allKeys(sample), isPartial: sample.length < ids.length }
@@ -103,6 +103,12 @@ export class LeaseReader {
       const value = { ids, lockNames: lockNamesIn(keys), isPartial, at: performance.now() };
       return { value, keepMs: (ids.length + countOf(keys)) * MS_PER_ITEM + sample.length * MS_PER_ACTION };
     });
+  }
+
+  /** The strict rules let only a user who may read all keys list the leases, so others see the leases of their keys. */
+  async #ids(): Promise<readonly number[]> {
+    if (!this.seesAllKeys) return [...(await this.#readableKeys()).keys.keys()].sort((a, b) => a - b);
+    return (await requestJson<{ leases: number[] }>('v1/leases', { signal: this.#signal })).leases;
   }
 
   /** Reads the lifetimes of leases. Leases that have ended are left out. */
