@@ -126,6 +126,11 @@ export class Channel implements LinkOwner {
     for (const link of this.#draining) link.endWatch(call);
   }
 
+  /** Pauses or resumes a watch on the server. Returns false if no server took the request. */
+  pauseWatch(call: Call, isPaused: boolean): boolean {
+    return [this.#current, ...this.#draining].some((link) => link?.pauseWatch(call, isPaused) === true);
+  }
+
   /** Settles `wait` once the channel is connected. */
   whenReady(wait: ReadyWait): void {
     if (this.#current !== undefined) {

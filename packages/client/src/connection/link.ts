@@ -9,6 +9,7 @@ import {
   decodeWelcome,
   encodeCommand,
   encodeItems,
+  encodePause,
   encodeTrace,
   forEachItem,
   FRAME_FORWARD,
@@ -178,6 +179,14 @@ export class Link {
       this.#transmit(
         encodeItems(FRAME_REQUESTS, [{ id, bytes: encodeCommand({ op: 'watch', body: NOTHING }) }]),
       );
+  }
+
+  /** Pauses or resumes a watch. Returns false if the watch is not open on this link, or the server cannot pause it. */
+  pauseWatch(call: Call, isPaused: boolean): boolean {
+    const id = this.#inFlight.idOf(call);
+    if (id === undefined || this.#closed || this.#welcome?.pausesWatches !== true) return false;
+    this.#transmit(encodeItems(FRAME_REQUESTS, [{ id, bytes: encodePause(isPaused) }]));
+    return true;
   }
 
   /** Sends a request without waiting for its reply, and closes the link. */

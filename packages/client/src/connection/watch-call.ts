@@ -6,6 +6,7 @@ import type { DeadlineQueue } from './deadline-queue.ts';
 import type { Pending } from './pending.ts';
 
 export interface WatchCallOptions extends Omit<CallOptions, 'toResult'> {
+  readonly channel: CallOptions['channel'] & Pick<Channel, 'pauseWatch'>;
   /** The first revision whose changes are wanted. */
   readonly since: number;
   /** Receives each page of changes, in order. */
@@ -17,12 +18,35 @@ export interface WatchCallOptions extends Omit<CallOptions, 'toResult'> {
  */
 export class WatchCall extends Call {
   readonly #onPage: (answer: Answer) => void;
+  readonly #channel: WatchCallOptions['channel'];
   #next: number;
+  /** A pause has `lapsed` if the watch was then sent again, because the new request is not paused. */
+  #flow: 'running' | 'paused' | 'lapsed' = 'running';
 
   constructor({ since, onPage, ...options }: WatchCallOptions) {
     super({ ...options, toResult: () => undefined });
     this.#next = since;
     this.#onPage = onPage;
+    this.#channel = options.channel;
+  }
+
+  get isPaused(): boolean {
+    return this.#flow !== 'running';
+  }
+
+  /**
+   * Asks the server to hold back further changes, or to send them again. Pages that are on their way still arrive. A
+   * watch that cannot be paused is stopped.
+   */
+  setPaused(isPaused: boolean): void {
+    if (isPaused === this.isPaused || this.settled) return;
+    this.#flow = isPaused ? 'paused' : 'running';
+    if (!this.#channel.pauseWatch(this, isPaused) && isPaused) this.stop();
+  }
+
+  /** Tells the server that the reader of a paused watch is still making progress. */
+  renewPause(): void {
+    if (this.#flow === 'paused' && !this.settled) this.#channel.pauseWatch(this, true);
   }
 
   /** Ends the watch without an error. */
@@ -31,6 +55,7 @@ export class WatchCall extends Call {
   }
 
   override beginAttempt(): Uint8Array {
+    if (this.#flow === 'paused') this.#flow = 'lapsed';
     restampWatch(this.bytes, this.#next);
     return super.beginAttempt();
   }
@@ -42,6 +67,11 @@ export class WatchCall extends Call {
   override receive(reply: Reply): Verdict {
     if (!reply.ok) return super.receive(reply);
     if (!reply.answer.succeeded) return 'again';
+    // Pausing again would add a window of pages to the reader's queue at every reconnect.
+    if (this.#flow === 'lapsed') {
+      this.stop();
+      return 'settled';
+    }
     this.#next = reply.answer.revision + 1;
     this.stalls = undefined;
     this.#onPage(reply.answer);

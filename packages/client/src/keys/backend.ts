@@ -17,6 +17,11 @@ export interface WatchHandle {
   readonly promise: Promise<unknown>;
   /** Whether the watch's connection is busy with a long message, which may be the watch's next page. */
   readonly isTransferring?: boolean;
+  readonly isPaused?: boolean;
+  /** Backpressure. Pages that are on their way still arrive. A watch that cannot be paused is stopped. */
+  setPaused?(isPaused: boolean): void;
+  /** Tells the server that the reader of a paused watch is still making progress. */
+  renewPause?(): void;
   stop(): void;
 }
 

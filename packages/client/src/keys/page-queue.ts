@@ -2,6 +2,8 @@ import type { Answer } from '../wire/index.ts';
 
 /** The queue is full when the changes in it have this many bytes. */
 const MAX_BYTES = 4_194_304;
+/** The pages that were on their way when the queue filled up are far fewer than this, unless the server misbehaves. */
+const OVERFLOW_BYTES = 64 * 1_048_576;
 /**
  * Small pages share chunks of this size, because a separate object and buffer for each page would take ten times the
  * page's size.
@@ -26,6 +28,14 @@ export class PageQueue {
   /** Set once no more pages will come. */
   #end: { readonly error: Error | undefined } | undefined;
   #wake: () => void = () => undefined;
+
+  get isHalfEmpty(): boolean {
+    return this.#bytes <= MAX_BYTES / 2;
+  }
+
+  get overflows(): boolean {
+    return this.#bytes >= OVERFLOW_BYTES;
+  }
 
   /** Adds a page; returns false if the queue is now full. */
   add({ revision, result = new Uint8Array(0) }: Page): boolean {

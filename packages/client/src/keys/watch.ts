@@ -99,6 +99,8 @@ const PROGRESS_MS = 10_000;
 const MAX_SILENCE_MS = 30_000;
 /** The minimum number of progress notifications within `maxSilenceMs`. */
 const PROGRESS_PER_LIMIT = 3;
+/** A server drops the compacted changes of a paused watch whose reader seems to have taken nothing for a minute. */
+const RENEW_PAUSE_MS = 1_000;
 const NO_BYTES = new Uint8Array(0);
 
 /**
@@ -130,6 +132,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
   readonly #synced: Promise<void>;
   #onSynced: () => void = () => undefined;
   #isSynced = false;
+  #renewedAt = -Infinity;
   readonly #progressMs: number | undefined;
 
   /** @internal With `progressMs`, `revisions` also yields an empty group at that interval, to report progress. */
@@ -264,8 +267,10 @@ export class Watch implements AsyncIterable<KeyEvent> {
       const handle = this.#open(pages);
       const ignoreLeaving = onAbort(left, () => pages.end());
       try {
-        for (let page = await pages.next(); page !== null && !this.#isAborted; page = await pages.next())
+        for (let page = await pages.next(); page !== null && !this.#isAborted; page = await pages.next()) {
+          this.#noteProgress(pages, handle);
           yield* this.#read(page);
+        }
       } catch (error) {
         if (!this.#isOver && !this.#replaced.aborted) throw forCaller(error);
         if (this.#backend.end.aborted) throw forCaller(error);
@@ -276,6 +281,16 @@ export class Watch implements AsyncIterable<KeyEvent> {
     }
     if (this.#backend.end.aborted)
       throw new SeaworthyError('closed', 'the client was closed during the watch');
+  }
+
+  /** Resumes a paused watch once the reader has worked off enough pages, and until then renews the pause. */
+  #noteProgress(pages: PageQueue, handle: WatchHandle): void {
+    if (handle.isPaused !== true) return;
+    if (pages.isHalfEmpty) return handle.setPaused?.(false);
+    const now = this.#backend.clock.monotonicNow();
+    if (now < this.#renewedAt + RENEW_PAUSE_MS) return;
+    this.#renewedAt = now;
+    handle.renewPause?.();
   }
 
   get #isAborted(): boolean {
@@ -301,16 +316,18 @@ export class Watch implements AsyncIterable<KeyEvent> {
       stays: true,
     };
     const { signal, unlink } = linkSignals(this.#options.signal, this.#replaced);
-    const isBusy = (): boolean => handle.isTransferring === true;
+    const isBusy = (): boolean => handle.isTransferring === true || handle.isPaused === true;
     const silence = new IdleTimer(this.#backend.clock, maxSilenceMs, isBusy, () => {
       pages.end(notServed(maxSilenceMs));
       handle.stop();
     });
     const onPage = (answer: Answer): void => {
       silence.reset();
-      // Backpressure: a slow reader's watch is stopped to bound memory, and later resumes from the
-      // store's history.
-      if (!pages.add(answer)) handle.stop();
+      if (pages.add(answer)) return;
+      // Backpressure: a slow reader's watch is paused to bound memory. It stays open, so that the server keeps the
+      // changes that a compaction would drop. A watch that is stopped instead later resumes from the store's history.
+      if (pages.overflows || handle.setPaused === undefined) handle.stop();
+      else handle.setPaused(true);
     };
     const end = (error?: Error): void => {
       silence.stop();

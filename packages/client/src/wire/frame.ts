@@ -46,6 +46,8 @@ export interface Welcome {
   readonly leaderUrl?: string | null;
   /** Whether the server takes part in traces, and so knows {@link FRAME_TRACES}. */
   readonly traces?: boolean;
+  /** Whether a client may pause and resume its watches. */
+  readonly pausesWatches?: boolean;
   readonly limits: Limits;
 }
 

@@ -66,6 +66,8 @@ const SMALL_BYTES = 64;
 const ITEM_BYTES = 16;
 
 function expectedBytes(outcome: WrittenOutcome): number {
+  // The length of a key takes at most three bytes.
+  if (outcome.did === 'lease') return outcome.keys.reduce((sum, key) => sum + 3 + key.length, SMALL_BYTES);
   if (outcome.did !== 'get') return SMALL_BYTES;
   if (outcome.items instanceof ItemList) return SMALL_BYTES + outcome.items.bytes;
   let bytes = SMALL_BYTES;

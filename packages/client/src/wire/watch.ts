@@ -1,5 +1,6 @@
 import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
+import { commandBytes, encodeCommand } from './command.ts';
 import { WireError } from './errors.ts';
 import type { Limits } from './limits.ts';
 import { writeFloat64 } from './numbers.ts';
@@ -59,6 +60,18 @@ export function encodeWatch({
   // Copies the bytes, because a watch keeps its request for a long time, and the writer's output may be part of a
   // shared slab.
   return writer.finish().slice();
+}
+
+/** @internal The command that pauses or resumes the open watch with the same request id. */
+export function encodePause(isPaused: boolean): Uint8Array {
+  return encodeCommand({ op: 'watch', body: Uint8Array.of(isPaused ? 1 : 0) });
+}
+
+/** @internal The argument of {@link encodePause}, or null for any other `watch` command. */
+export function pauseIn(command: Uint8Array): boolean | null {
+  const flag = command.at(-1) as number;
+  const hasOneByte = command.length === commandBytes({ op: 'watch', body: command.subarray(-1) });
+  return hasOneByte && flag <= 1 ? flag === 1 : null;
 }
 
 /** @internal Sets the start revision of an encoded watch command, in place. */

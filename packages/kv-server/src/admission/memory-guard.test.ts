@@ -78,32 +78,6 @@ it.each([
   },
 );
 
-it("the guard releases a task's reservation when the task fails", async () => {
-  const { guard } = setUp();
-  const failed = guard.withReservation(300 * MIB, () => Promise.reject(new Error('failed')));
-  const next = guard.withReservation(300 * MIB, () => Promise.resolve('done'));
-  await expect(failed).rejects.toThrow('failed');
-  expect(await next).toBe('done');
-});
-
-it('the guard limits the number of running and waiting tasks according to the available memory', async () => {
-  const { clock, use, guard } = setUp({ resident: 200, used: 100 });
-  let [running, most] = [0, 0];
-  const work = async (): Promise<string> => {
-    most = Math.max(most, ++running);
-    await Promise.resolve();
-    running--;
-    return 'done';
-  };
-  const ask = (): Promise<string | null> => guard.withReservation(100 * MIB, work);
-  const early = Array.from({ length: 30 }, ask);
-  Object.assign(use, { resident: 500, used: 450 });
-  clock.advance(1_000);
-  const late = ask();
-  const expected = Array.from({ length: 31 }, (_, at) => (at < 2 || (at >= 14 && at < 30) ? 'done' : null));
-  expect([await Promise.all([...early, late]), most]).toEqual([expected, 2]);
-});
-
 it('the guard aborts an open backup when memory runs out', async () => {
   const clock = new VirtualClock();
   const stateMachine = new KvStateMachine();

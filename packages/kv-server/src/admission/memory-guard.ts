@@ -2,8 +2,8 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
 import { Headroom } from './headroom.ts';
+import { ListMemory } from './list-memory.ts';
 import { OutputBudget } from './output-budget.ts';
-import { Semaphore } from './semaphore.ts';
 
 /** The interval between checks of the memory while long answers or backups are being read. */
 const CHECK_MS = 100;
@@ -25,10 +25,18 @@ const LONG_ANSWER_BYTES = 65_536;
  * finish.
  */
 const OVERDRAFT_BYTES = 16 * 1_048_576;
-/** The share of the usable memory that can be reserved. The rest is left for other work. */
-const RESERVABLE_SHARE = 3 / 4;
 export const MAX_WATCH_HISTORY_BYTES: number = 512 * 1_048_576;
-const FEW_WAITING = 16;
+/** The share of the usable memory for the long keys of watches. */
+const WATCH_KEYS_SHARE = 1 / 8;
+/** A watch's request, its group, the group's name and the indexes keep this many copies of its keys. */
+const WATCH_KEY_COPIES = 6;
+/** This many bytes of a watch's keys are part of the memory that every watch needs. */
+const SHORT_WATCH_KEYS_BYTES = 512;
+/** An answer of up to this size is built without a look at the free memory. */
+export const ASSURED_ANSWER_BYTES: number = 4 * 1_048_576;
+/** An answer that is built in one piece exists in up to this many forms before it has been sent. */
+const ANSWER_COPIES = 4;
+const NOTHING_RESERVED: Cancel = () => undefined;
 /**
  * For each kind of object: the free memory that one object needs, and how many objects are admitted regardless. The
  * free memory covers sudden allocations, such as the buffers of TLS or the promises of an event over HTTP. The
@@ -59,6 +67,7 @@ export interface MemoryGuardOptions {
  */
 export class MemoryGuard {
   readonly output: OutputBudget;
+  readonly lists: ListMemory;
   /** How many requests were refused for lack of memory. */
   refusals = 0;
   readonly #clock: Clock;
@@ -66,9 +75,9 @@ export class MemoryGuard {
   readonly #machine: MemoryGuardOptions['stateMachine'];
   /** The functions that abort the long answers in progress, oldest first. */
   readonly #answers = new Map<() => void, { readonly at: number; readonly appliedBytes: number }>();
-  readonly #reservations: Semaphore;
   #cancelCheck: Cancel = () => undefined;
   #overdrawn = 0;
+  #watchKeysBytes = 0;
   #maxAppliedBytes = Infinity;
 
   constructor({ clock, headroom = new Headroom(clock), stateMachine }: MemoryGuardOptions) {
@@ -76,7 +85,7 @@ export class MemoryGuard {
     this.#headroom = headroom;
     this.#machine = stateMachine;
     this.output = new OutputBudget(clock, headroom, () => headroom.usedBytes - stateMachine.heldBytes);
-    this.#reservations = Semaphore.of(() => headroom.usableBytes * RESERVABLE_SHARE - headroom.usedBytes);
+    this.lists = new ListMemory(headroom, () => this.isExhausted);
   }
 
   /** The usable memory that is not in use. */
@@ -108,6 +117,11 @@ export class MemoryGuard {
     return this.#counted(this.#overdrawn <= OVERDRAFT_BYTES);
   }
 
+  /** Whether there is memory to build an answer of `bytes` that cannot be split into pages. */
+  admitsWhole(bytes: number): boolean {
+    return bytes <= ASSURED_ANSWER_BYTES || this.#counted(bytes * ANSWER_COPIES <= this.spareBytes);
+  }
+
   /**
    * Whether another object of a kind fits even if all `count` existing objects grow at once, as they do when an
    * event goes to all of them.
@@ -120,6 +134,22 @@ export class MemoryGuard {
     return this.#counted(leavesRoom && count * bytes < sample.leftBytes);
   }
 
+  /**
+   * Reserves the memory for a watch whose keys have `keyBytes`, until the returned function is first called. Returns
+   * null if it does not fit. A watch on short keys always fits.
+   */
+  reserveWatchKeys(keyBytes: number): Cancel | null {
+    let bytes = (keyBytes - SHORT_WATCH_KEYS_BYTES) * WATCH_KEY_COPIES;
+    if (bytes <= 0) return NOTHING_RESERVED;
+    const fits = this.#watchKeysBytes + bytes <= this.#headroom.usableBytes * WATCH_KEYS_SHARE;
+    if (!this.#counted(fits && !this.isExhausted)) return null;
+    this.#watchKeysBytes += bytes;
+    return () => {
+      this.#watchKeysBytes -= bytes;
+      bytes = 0;
+    };
+  }
+
   admitsConnection(socket: object): boolean {
     const kind = 'encrypted' in socket ? 'tlsConnection' : 'connection';
     return this.admitsAnother(kind, this.output.accounts.size);
@@ -128,22 +158,6 @@ export class MemoryGuard {
   #counted(isAdmitted: boolean): boolean {
     if (!isAdmitted) this.refusals++;
     return isAdmitted;
-  }
-
-  /**
-   * Runs `work` once `bytes` are free or no other reserved work is running. Resolves with null instead if memory is
-   * exhausted and many tasks are waiting.
-   */
-  async withReservation<T>(bytes: number, work: () => Promise<T>): Promise<T | null> {
-    const isOverrun = (): boolean => this.#reservations.waiting >= FEW_WAITING && this.isExhausted;
-    if (isOverrun()) return null;
-    const waiting = this.#reservations.acquire(bytes);
-    if (waiting !== null) await waiting;
-    try {
-      return isOverrun() ? null : await work();
-    } finally {
-      this.#reservations.release(bytes);
-    }
   }
 
   /**

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { remoteOf } from '../util/remote-address.ts';
 import { resetConnection, type SendQueues } from '../util/send-queues.ts';
 import { writeInSlices } from '../util/write-in-slices.ts';
+import type { ListReservation } from './list-memory.ts';
 import type { OutputBudget } from './output-budget.ts';
 import type { Waiter } from './semaphore.ts';
 
@@ -97,6 +98,8 @@ export class OutputAccount {
    */
   readonly #waiting: WaitingAnswer[] = [];
   readonly #turns: WaitingAnswer[] = [];
+  /** The lists that are being sent to the client. */
+  readonly #lists = new Set<ListReservation>();
   #bytes = 0;
   #held = 0;
   #inSocket = 0;
@@ -175,6 +178,12 @@ export class OutputAccount {
     return this.#isLagging;
   }
 
+  /** Whether other calls are waiting for the client to read its lists. */
+  get delaysLists(): boolean {
+    for (const list of this.#lists) if (list.delaysOthers) return true;
+    return false;
+  }
+
   get #nextQueue(): WaitingAnswer[] {
     return this.#waiting.length === 0 && this.#isLinkFree ? this.#turns : this.#waiting;
   }
@@ -247,6 +256,16 @@ export class OutputAccount {
       this.hold(-bytes);
       bytes = 0;
       this.resume();
+    };
+  }
+
+  /** Keeps a reservation until the returned function is called, or the connection closes. */
+  keep(reservation: ListReservation): () => void {
+    if (this.#isClosed) reservation.close();
+    else this.#lists.add(reservation);
+    return () => {
+      this.#lists.delete(reservation);
+      reservation.close();
     };
   }
 
@@ -352,6 +371,7 @@ export class OutputAccount {
     this.budget.accounts.delete(this);
     this.hold(0);
     this.#returnReserve(Infinity);
+    for (const list of this.#lists) list.close();
     // Short answers are still produced, because the server reads on behalf of a disconnected client in order to
     // release its lock.
     for (const { run } of [...this.#waiting.splice(0), ...this.#turns.splice(0)]) run(true);

@@ -255,9 +255,10 @@ export class OutputBudget {
       this.#otherSockets = Math.max(0, queues.sockets - this.accounts.size);
       const { isOverLimit } = this;
       for (const account of this.accounts) {
-        const limitMs = isOverLimit ? UNREAD_MS : account.maxUnreadMs;
+        const isShort = isOverLimit || account.delaysLists;
+        const limitMs = isShort ? UNREAD_MS : account.maxUnreadMs;
         if (account.measureUnreadMs(beganAt, now, queues) >= limitMs)
-          account.drop(`it read nothing for ${limitMs} ms${isOverLimit ? ' while memory was short' : ''}`);
+          account.drop(`it read nothing for ${limitMs} ms${isShort ? ' while memory was short' : ''}`);
       }
     });
   }

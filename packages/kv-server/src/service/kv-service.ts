@@ -1,5 +1,5 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
-import type { ErrorCode, ErrorReply, Limits, Operation, Reply } from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply, Limits, Operation, Reply, Transaction } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 import { owned } from '@seaworthy/core/internal';
 
@@ -10,7 +10,6 @@ import { DEFAULT_REQUEST_MEMORY_BYTES, RequestMemory } from '../admission/reques
 import { ScanScheduler } from '../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../admission/semaphore.ts';
 import type { Sender } from '../machine/access/sender.ts';
-import { copyCostOf } from '../machine/transactions/copy-cost.ts';
 import { scaleOf } from '../machine/transactions/limits.ts';
 import type { Tracer } from '../tracing/tracer.ts';
 import { refuseUnknownOptions } from '../util/unknown-options.ts';
@@ -41,7 +40,7 @@ import {
   whyNoKey,
   withoutLength,
 } from './refusals.ts';
-import { readBody } from './request-body.ts';
+import { listsLeases, readBody } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import { reserveAnswer } from './reserve-answer.ts';
@@ -327,23 +326,40 @@ export class KvService {
     if (request.op === 'watch') return this.watchService.poll(request.watch, encoded, respond, context);
     const { transaction, usesOrder } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
-    if (op === 'txn') {
-      const write = (cost = NO_COST): void => this.#takeCopying(op, encoded, respond, context, cost);
-      if (this.#whyNoWrites(context.forwardWrites ?? false) !== null) return write();
-      const measured = (): void => {
-        const { stateMachine } = this.#options;
-        const cost = costOf(transaction, stateMachine);
-        const why = context.isWide ? null : whyUnwatchable(transaction, cost.scanCost, stateMachine.store);
-        return why === null ? write(cost) : this.#refuse(respond, why);
-      };
-      return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
-    }
+    if (op === 'txn') return this.#handleTransaction(transaction, usesOrder, encoded, respond, context);
     const whenWritable: WhenWritable = usesOrder ? (run) => this.scans.take(whenRead, run) : whenRead;
-    const estimate = (): number => copyCostOf(transaction, this.#options.stateMachine.store);
-    const read = { key, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, estimate, gate };
+    const read = {
+      key,
+      isQuery: true,
+      respond,
+      whenWritable,
+      isCancelled,
+      caller,
+      encoded,
+      gate,
+      listsLeases: listsLeases(transaction),
+    };
     const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
     if (usesOrder) this.#sortedIndex.whenReady(go);
     else go();
+  }
+
+  #handleTransaction(
+    transaction: Transaction,
+    usesOrder: boolean,
+    encoded: Uint8Array,
+    respond: ReplyCallback,
+    context: RequestContext,
+  ): void {
+    const write = (cost = NO_COST): void => this.#takeCopying('txn', encoded, respond, context, cost);
+    if (this.#whyNoWrites(context.forwardWrites ?? false) !== null) return write();
+    const measured = (): void => {
+      const { stateMachine } = this.#options;
+      const cost = costOf(transaction, stateMachine);
+      const why = context.isWide ? null : whyUnwatchable(transaction, cost.scanCost, stateMachine.store);
+      return why === null ? write(cost) : this.#refuse(respond, why);
+    };
+    return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
   }
 
   #takeCopying(

@@ -1,8 +1,17 @@
-import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
+import {
+  decodeTransaction,
+  WIDE_SHAPE,
+  type Answer,
+  type ErrorReply,
+  type Reply,
+  type Transaction,
+} from '@seaworthy/client/wire';
 
 import type { MemoryGuard } from '../admission/memory-guard.ts';
 import type { OutputAccount, OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
+import { copyCostOf } from '../machine/transactions/copy-cost.ts';
+import { leaseListBytes } from '../machine/transactions/lease-list-bytes.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { AccessGuard } from './auth/access-guard.ts';
 import type { Caller } from './auth/caller.ts';
@@ -12,7 +21,7 @@ import type { KvServiceOptions } from './service-options.ts';
 
 /** A linearizable read that waits for its confirmation. */
 export interface Read {
-  /** A key, or the body of a query. */
+  /** A key, or the body of a query. A waiting query is not kept decoded, which may take a hundred times as much. */
   readonly key: Uint8Array;
   readonly isQuery: boolean;
   readonly respond: ReplyCallback;
@@ -24,8 +33,8 @@ export interface Read {
   readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
   readonly gate: OutputGate | undefined;
-  /** About how many bytes a query would return now. */
-  readonly estimate?: () => number;
+  /** Whether a query may return a list of leases or of their keys, which has no limit on its bytes. */
+  readonly listsLeases?: boolean;
   /** If the answer had to wait for memory, the size for which it was then admitted. */
   readonly admittedBytes?: number;
   /** Releases the memory that was reserved for the answer. */
@@ -91,11 +100,14 @@ export class Reads {
     const output = caller === 'trusted' ? undefined : caller.output;
     const gate = read.gate ?? output;
     let admitted = read.admittedBytes ?? 0;
+    const { store, leasedKeys } = this.#source.stateMachine;
+    const listBytes = read.listsLeases === true ? leaseListBytes(queryOf(read), leasedKeys) : 0;
     // Use an estimate to avoid running a query whose answer would have to wait anyway. The estimate may be too low.
-    if (admitted === 0 && read.estimate !== undefined && output?.isContended === true) {
-      admitted = read.estimate();
+    if (admitted === 0 && read.isQuery && output?.isContended === true) {
+      admitted = listBytes + copyCostOf(queryOf(read), store);
       if (admitted > 0 && gate?.admits(admitted) === false) return this.#answerLater(read, output, admitted);
     }
+    if (!this.#memory.admitsWhole(listBytes)) return this.#refuse(read, NO_MEMORY_FOR_ANSWER);
     const reply = this.#replyTo(read);
     if (!reply.ok) return this.#refuse(read, reply.refusal);
     const bytes = storedBytesIn(reply.answer);
@@ -141,6 +153,11 @@ export class Reads {
   #refuse({ respond }: Read, why: ErrorReply): void {
     respond(this.#counters.replied({ ok: false, refusal: why }));
   }
+}
+
+/** The body was validated when the query arrived. */
+function queryOf({ key }: Read): Transaction {
+  return decodeTransaction(key, undefined, WIDE_SHAPE);
 }
 
 /** The bytes of keys and values that an answer carries. */

@@ -109,4 +109,6 @@ export const NO_MEMORY_FOR_ANSWER: ErrorReply = refusal(
   'the server has too little memory for the answer; try again, or ask for fewer keys',
 );
 
+export const NO_MEMORY_FOR_WATCH = 'the server has too little memory for another watch';
+
 export const STOPPING: ErrorReply = refusal('shutting_down', 'this server is stopping');

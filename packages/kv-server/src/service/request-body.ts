@@ -40,6 +40,16 @@ export function readBody(
   }
 }
 
+/** Whether a transaction may list the leases, or the keys of a lease. */
+export function listsLeases({ then, else: otherwise }: Transaction): boolean {
+  return then.some(isLeaseList) || otherwise.some(isLeaseList);
+}
+
+function isLeaseList(action: Action): boolean {
+  if (action.do === 'choose') return listsLeases(action);
+  return action.do === 'leases' || (action.do === 'lease' && action.keys);
+}
+
 function usesOrder({ if: comparisons, then, else: otherwise }: Transaction): boolean {
   return comparisons.some(({ range }) => range.end !== null) || then.some(scans) || otherwise.some(scans);
 }

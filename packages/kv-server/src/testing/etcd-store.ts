@@ -1,6 +1,7 @@
 import { DEFAULT_LIMITS } from '@seaworthy/client/wire';
 import { VirtualClock } from '@seaworthy/core/testing';
 
+import { Headroom } from '../admission/headroom.ts';
 import { alwaysWritable } from '../admission/semaphore.ts';
 import { EtcdStore } from '../api/etcd/store.ts';
 import type { CallContext } from '../api/grpc/method.ts';
@@ -24,13 +25,15 @@ export const ANONYMOUS: CallContext = {
   whenWritable: alwaysWritable,
 };
 
-/** The store as etcd's methods see it, on a `FakeNode` in virtual time. */
-export function virtualEtcd(): VirtualEtcd {
+/** The store as etcd's methods see it, on a `FakeNode` in virtual time. Its budgets are shares of `usableBytes`. */
+export function virtualEtcd(usableBytes = Infinity): VirtualEtcd {
   const clock = new VirtualClock();
+  const headroom = new Headroom(clock);
+  Object.defineProperty(headroom, 'usableBytes', { value: usableBytes });
   const machine = new KvStateMachine();
   const node = new FakeNode(machine, clock);
   const options = { limits: DEFAULT_LIMITS, settings: INITIAL_SETTINGS, findUrl: () => null };
-  const service = new KvService({ stateMachine: machine, clock, ...options });
+  const service = new KvService({ stateMachine: machine, clock, headroom, ...options });
   service.attach(node);
   clock.runDeferred();
   const location = () => ({ node: 'n1', cluster: 'c', term: 1 });

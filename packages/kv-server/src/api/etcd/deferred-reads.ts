@@ -1,17 +1,17 @@
 import type { Action, KeyRange, Outcome, Transaction } from '@seaworthy/client/wire';
 
-import type { CallContext } from '../grpc/method.ts';
+import type { List } from '../grpc/lazy-list.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { sweepOf } from './key-ranges.ts';
 import { rangeRequest, type KeyValue, type TxnRequest, type TxnResponse } from './messages.ts';
 import { unread } from './range-scan.ts';
-import { RangePlan } from './range.ts';
-import { rangeOf, type EtcdStore } from './store.ts';
+import { RangePlan, type RangeContext } from './range.ts';
+import { rangeOf } from './store.ts';
 
 /*
  * The store limits the size of a transaction's answer, because every replica builds the answer and sessions keep it. A
  * transaction with a larger answer therefore runs without its reads. The reads are performed afterwards, page by page,
- * on the pinned history. They read at the transaction's revision, so the transaction is still atomic.
+ * on the pinned history. They read at the transaction's revision, so the transaction is still atomic. A long answer within
+ * that limit is read again in the same way, because its decoded keys would take many times its size while it is sent.
  */
 
 /** Whether the store refused a transaction because its answer would be too large. */
@@ -32,7 +32,7 @@ export function withoutReads<Part extends Transaction>(part: Part): Part {
   return { ...part, then: part.then.map(quiet), else: part.else.map(quiet) };
 }
 
-/** The outcomes of {@link withoutReads}, with each range marked as not yet read. */
+/** A copy of the outcomes without any keys, and with each range marked as not yet read. */
 export function withUnreadRanges(
   part: Transaction,
   succeeded: boolean,
@@ -41,6 +41,8 @@ export function withUnreadRanges(
   return (succeeded ? part.then : part.else).map((action, at) => {
     const outcome = outcomes[at] as Outcome;
     if (action.do === 'get') return unread(action);
+    if (outcome.did === 'put') return { ...outcome, previous: null };
+    if (outcome.did === 'delete') return { ...outcome, previous: [] };
     if (action.do !== 'choose' || outcome.did !== 'choose') return outcome;
     return { ...outcome, outcomes: withUnreadRanges(action, outcome.succeeded, outcome.outcomes) };
   });
@@ -48,20 +50,12 @@ export function withUnreadRanges(
 
 /** Adds the previous keys to the response of a transaction that ran {@link withoutReads}. */
 export class PreviousKeys {
-  readonly #store: EtcdStore;
-  readonly #call: CallContext;
-  readonly #revision: number;
+  readonly #context: RangeContext;
   /** The ranges of the earlier deletions. A key that two deletions cover was deleted by the first. */
   readonly #deletions: KeyRange[] = [];
 
-  /**
-   * `revision` is the transaction's revision in the store's numbering. In etcd's numbering, the same number names
-   * the state just before the transaction.
-   */
-  constructor(store: EtcdStore, call: CallContext, revision: number) {
-    this.#store = store;
-    this.#call = call;
-    this.#revision = revision;
+  constructor(context: RangeContext) {
+    this.#context = context;
   }
 
   async addTo(response: TxnResponse, { success, failure }: TxnRequest): Promise<TxnResponse> {
@@ -71,15 +65,16 @@ export class PreviousKeys {
       const { response_put, response_delete_range, response_txn } = responses[at] ?? {};
       if (inner !== undefined) responses[at] = { response_txn: await this.addTo(response_txn ?? {}, inner) };
       if (put?.prev_kv === true) {
-        const [prev_kv] = await this.#read(put.key, new Uint8Array(0));
+        const [prev_kv] = (await this.#read(put.key, new Uint8Array(0), [])).slice();
         if (prev_kv !== undefined) responses[at] = { response_put: { ...response_put, prev_kv } };
       }
       const deleted = Number(response_delete_range?.deleted ?? 0);
       if (deletion === undefined || deleted === 0) continue;
       if (deletion.prev_kv) {
-        const found = await this.#read(deletion.key, deletion.range_end);
-        const wasDeleted = sweepOf(found.length > deleted ? this.#deletions : []);
-        const prev_kvs = found.filter(({ key }) => !wasDeleted(key as Uint8Array));
+        const { key, range_end } = deletion;
+        // Deletions rarely overlap, and comparing each with all earlier ones would take quadratic time.
+        const found = await this.#read(key, range_end, []);
+        const prev_kvs = found.length > deleted ? await this.#read(key, range_end, this.#deletions) : found;
         responses[at] = { response_delete_range: { ...response_delete_range, prev_kvs } };
       }
       this.#deletions.push(rangeOf(deletion.key, deletion.range_end));
@@ -87,10 +82,11 @@ export class PreviousKeys {
     return { ...response, responses };
   }
 
-  async #read(key: Uint8Array, range_end: Uint8Array): Promise<readonly KeyValue[]> {
-    const revision = this.#revision;
-    const plan = new RangePlan(this.#store, rangeRequest.complete({ key, range_end, revision }));
-    const { kvs } = await plan.finish(this.#store, this.#call, unread(plan.action), revision, []);
-    return kvs?.slice() ?? [];
+  async #read(key: Uint8Array, range_end: Uint8Array, skipped: readonly KeyRange[]): Promise<List<KeyValue>> {
+    // In etcd's numbering, the number of the transaction's revision names the state just before the transaction.
+    const { store, revision } = this.#context;
+    if (revision <= 1) return [];
+    const plan = new RangePlan(store, rangeRequest.complete({ key, range_end, revision }));
+    return await plan.listExcept(this.#context, skipped);
   }
 }

@@ -4,6 +4,7 @@ import type { Context, Hono } from 'hono';
 import { alwaysWritable, Semaphore } from '../../admission/semaphore.ts';
 import { withScheme, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { requestBytes } from '../grpc/decoded-bytes.ts';
 import { isLong, longJson } from '../grpc/long-message.ts';
 import { fromJson, toJson } from '../grpc/message-json.ts';
 import { MAX_MESSAGE_BYTES, noMemory, UNCOUNTED_BYTES } from '../grpc/message-reader.ts';
@@ -137,10 +138,12 @@ async function answer(
   streams: Semaphore,
 ): Promise<Response> {
   const { memory, memoryGuard } = options.service;
+  const earlier = untilFirstInLine(context);
+  if (earlier !== null) await earlier;
   // Base64 makes the bytes a third longer.
   const body = await readBody(context, 2 * MAX_MESSAGE_BYTES, memory);
   body.free();
-  const heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
+  let heldBytes = body.bytes.length > UNCOUNTED_BYTES ? body.bytes.length : 0;
   if (heldBytes > 0 && !memory.hold(heldBytes)) return errorResponse(noMemory());
   try {
     if (method.kind === 'stream' || method.isLongRunning) {
@@ -148,8 +151,14 @@ async function answer(
       onClose(context, streams.enter());
     }
     if (!endsByItself(method)) markEndless(context);
-    const values = await jsonIn(body, method, options.service);
-    const requests = values.map((value) => fromJson(method.request, value));
+    const requests = await requestsIn(body, method, options.service);
+    const decodedBytes = requestBytes(body.bytes.length, requests);
+    if (decodedBytes > Math.max(UNCOUNTED_BYTES, heldBytes)) {
+      memory.release(heldBytes);
+      heldBytes = 0;
+      if (!memory.hold(decodedBytes)) throw noMemory();
+      heldBytes = decodedBytes;
+    }
     const { signal } = context.req.raw;
     // etcd's gateway forwards headers with this prefix as gRPC metadata.
     const needsLeader = context.req.header('grpc-metadata-hasleader') === 'true';
@@ -157,6 +166,7 @@ async function answer(
       caller: etcdCallerIn(context),
       needsLeader,
       whenWritable: alwaysWritable,
+      onSent: (listener: () => void) => onClose(context, listener),
       // The signal alone would miss a connection that closed while the request was queued.
       isCancelled: () => signal.aborted || isClosed(context),
     };
@@ -175,6 +185,15 @@ async function answer(
   } finally {
     memory.release(heldBytes);
   }
+}
+
+/**
+ * Makes a pipelined request wait, unread, until the earlier responses have been sent. Its response could not leave
+ * before them, and would meanwhile hold memory for which they may be waiting.
+ */
+function untilFirstInLine({ env }: Context): Promise<unknown> | null {
+  const { outgoing } = (env ?? {}) as Partial<HttpBindings>;
+  return outgoing?.socket === null ? new Promise((resolve) => outgoing.once('socket', resolve)) : null;
 }
 
 function onClose({ env }: Context, listener: (() => void) | null): void {
@@ -247,6 +266,10 @@ function etcdCallerIn(context: Context): Caller {
 }
 
 /** Parses the messages in a request body. The body of a stream may have several, one after another. */
+async function requestsIn(body: Body, method: Method, service: KvService): Promise<unknown[]> {
+  return (await jsonIn(body, method, service)).map((value) => fromJson(method.request, value));
+}
+
 async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Promise<readonly unknown[]> {
   try {
     return bytes.length === 0
@@ -262,10 +285,16 @@ async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Pr
   }
 }
 
+function* longLine({ response: type }: StreamMethod, response: unknown): Generator<string, void, undefined> {
+  yield '{"result":';
+  for (const piece of longJson(type, response as Record<string, unknown>)) if (piece !== '') yield piece;
+  yield '}\n';
+}
+
 /** Responds with one line of JSON for each message, as soon as the message is produced. */
 function answerInLines(
   method: StreamMethod,
-  requests: readonly unknown[],
+  requests: unknown[],
   call: CallContext,
   context: Context,
   onInternal: GatewayOptions['onInternal'],
@@ -275,25 +304,42 @@ function answerInLines(
   let isOver = false;
   let queuedBytes = 0;
   let hasCapacity = (): boolean => true;
+  /** The lines that have yet to be written, oldest first. A long line is encoded only as fast as the client reads. */
+  const lines: Iterator<string, void>[] = [];
+  let writeLines = (): void => undefined;
   const backpressure = new Semaphore(() => hasCapacity());
   const body = new ReadableStream<Uint8Array>({
     start: (controller) => {
-      hasCapacity = () => (controller.desiredSize ?? 0) > 0;
-      const write = (line: string): void => {
-        const bytes = encoder.encode(`${line}\n`);
+      hasCapacity = () => lines.length === 0 && (controller.desiredSize ?? 0) > 0;
+      const enqueue = (text: string): void => {
+        const bytes = encoder.encode(text);
         holdForResponse(context, (queuedBytes += bytes.length));
         controller.enqueue(bytes);
+      };
+      writeLines = () => {
+        while (lines.length > 0 && (controller.desiredSize ?? 0) > 0) {
+          const step = lines[0]?.next();
+          if (step?.done === false) enqueue(step.value);
+          else if (lines.shift() !== undefined && lines.length === 0 && isOver) controller.close();
+        }
+      };
+      const write = (line: string): void => {
+        if (lines.length === 0) enqueue(`${line}\n`);
+        else lines.push([`${line}\n`].values());
       };
       const end = (): void => {
         if (isOver) return;
         isOver = true;
-        controller.close();
+        if (lines.length === 0) controller.close();
         backpressure.close();
       };
       const outgoing: Outgoing = {
         send: (response) => {
           try {
-            if (!isOver) write(`{"result":${toJson(method.response, response as object)}}`);
+            if (isOver) return;
+            if (!isLong(response)) return write(`{"result":${toJson(method.response, response as object)}}`);
+            lines.push(longLine(method, response));
+            writeLines();
           } catch (error) {
             outgoing.fail(error);
           }
@@ -310,16 +356,19 @@ function answerInLines(
         },
       };
       incoming = method.open(outgoing, { ...call, whenWritable: backpressure.take });
-      for (const request of requests) if (!isOver) incoming.onMessage(request);
+      // Empty the list, which the stream's callbacks would otherwise keep for as long as the stream lasts.
+      for (const request of requests.splice(0)) if (!isOver) incoming.onMessage(request);
       incoming.onEnd();
     },
     pull: () => {
       holdForResponse(context, (queuedBytes = 0));
+      writeLines();
       backpressure.release();
     },
     cancel: () => {
       // A response may still be in flight, and writing to a cancelled stream throws.
       isOver = true;
+      lines.length = 0;
       incoming?.onGone();
       backpressure.close();
     },

@@ -25,7 +25,7 @@ export function segmentsOf(whole: KeyRange, others: readonly KeyRange[]): Segmen
  * Returns a function that tests whether a key is in any of the ranges. Keys must be tested in ascending order, because
  * the function makes a single pass over the ranges.
  */
-export function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
+function sweepOf(ranges: readonly KeyRange[]): (key: Uint8Array) => boolean {
   const sorted = ranges.toSorted((a, b) => Buffer.compare(a.key, b.key));
   let at = 0;
   return (key) => {

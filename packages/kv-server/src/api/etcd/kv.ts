@@ -14,10 +14,10 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { doneOf, only, type Done } from '../shared/store-calls.ts';
 import { leaseIn } from '../../machine/read-key.ts';
+import { CallLists } from './call-lists.ts';
 import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
 import { etcdError, failAfterChange } from './errors.ts';
 import * as messages from './messages.ts';
-import { unread } from './range-scan.ts';
 import { checkRange, isPlainGet, RangePlan } from './range.ts';
 import { isReversed, type EtcdStore } from './store.ts';
 import {
@@ -125,22 +125,57 @@ export async function range(
   checkRange(request);
   const plan = new RangePlan(store, request);
   const query = only(plan.action);
-  const whole = await store.query(query, request.serializable, call).then((done) => nullIfQueued(done, call));
-  const { revision } = whole ?? (await readAgain(store, query, call));
+  const lists = new CallLists(store, call, true);
+  return await lists.build(async (isRepeated) => {
+    const read = (): Promise<Answer> =>
+      store.execute(
+        { op: 'query', body: encodeTransaction(query), serializable: request.serializable },
+        call,
+      );
+    const { revision, outcomes } = await firstPages(store, query, call, isRepeated ? null : read);
+    const context = { store, call, lists, revision, written: null };
+    return { header: store.header(revision), ...(await plan.finish(context, outcomes[0] as Outcome)) };
+  });
+}
+
+/** A transaction's result. If `isUnread` is set, its outcomes have no keys, which must be read from the history. */
+interface FirstPages extends Done {
+  readonly isUnread: boolean;
+}
+
+/** Decodes an answer. The keys of a long answer are dropped at once, because they take many times its size. */
+function pagesOf(transaction: Transaction, answer: Answer): FirstPages {
+  const done = doneOf(answer);
+  return isLong(done.outcomes) ? unreadPages(transaction, done) : { ...done, isUnread: false };
+}
+
+function unreadPages(transaction: Transaction, { succeeded, revision, outcomes }: Done): FirstPages {
   return {
-    header: store.header(revision),
-    ...(await plan.finish(store, call, whole?.outcomes[0] ?? unread(plan.action), revision)),
+    succeeded,
+    revision,
+    outcomes: withUnreadRanges(transaction, succeeded, outcomes),
+    isUnread: true,
   };
 }
 
 /**
- * Makes a list wait for its turn among the lists of its connection. A list is a query whose first page is long, or
- * whose answer is too large for one page. A waiting list must keep nothing in memory. So if the list has to wait, the
- * result is null and the caller must read again.
+ * Runs a query with `read`, which is null if an earlier attempt has done so. A query whose first page is long, or whose
+ * answer is too large for one page, then waits for its turn among the lists of its connection. A waiting list must keep
+ * nothing in memory, so it is read again after the wait.
  */
-function nullIfQueued(done: Done | null, { gate }: CallContext): Done | null | Promise<null> {
-  if (gate === undefined || (done !== null && !isLong(done.outcomes))) return done;
-  return gate.beginList()?.then(() => null) ?? done;
+async function firstPages(
+  store: EtcdStore,
+  query: Transaction,
+  call: CallContext,
+  read: (() => Promise<Answer>) | null,
+): Promise<FirstPages> {
+  if (read !== null) {
+    const pages = await read().then((answer) => pagesOf(query, answer), nullIfTooLarge);
+    const waiting = pages?.isUnread === false ? null : (call.gate?.beginList() ?? null);
+    if (waiting !== null) await waiting;
+    else if (pages !== null) return pages;
+  }
+  return unreadPages(query, await readAgain(store, query, call));
 }
 
 /**
@@ -186,26 +221,18 @@ export async function deleteRange(
   checkDelete(request);
   const action = deleteAction(request);
   if (isReversed(action.range)) return { header: store.header() };
+  const divisible = { ...call, isDivisible: true };
+  if (request.prev_kv) {
+    const none = { request_range: undefined, request_put: undefined, request_txn: undefined };
+    const success = [{ ...none, request_delete_range: request }];
+    const { header, responses } = await txn(store, { compare: [], success, failure: [] }, divisible);
+    return { ...responses?.[0]?.response_delete_range, ...(header === undefined ? {} : { header }) };
+  }
   try {
-    const { outcomes, revision } = await store.transact(only(action), { ...call, isDivisible: true });
+    const { outcomes, revision } = await store.transact(only(action), divisible);
     return { header: store.header(revision), ...deleteResponse(store, outcomes[0]) };
   } catch (error) {
-    if (isAnswerTooLarge(error)) {
-      const success = [
-        {
-          request_delete_range: request,
-          request_range: undefined,
-          request_put: undefined,
-          request_txn: undefined,
-        },
-      ];
-      const { header, responses } = await txn(store, { compare: [], success, failure: [] }, call, {
-        isAnswerLarge: true,
-      });
-      return { ...responses?.[0]?.response_delete_range, ...(header === undefined ? {} : { header }) };
-    }
-    const isTooLarge = error instanceof GrpcError && error.reason === 'transaction_too_large';
-    if (!isTooLarge || request.prev_kv) throw error;
+    if (!(error instanceof GrpcError) || error.reason !== 'transaction_too_large') throw error;
     store.splitDeletions++;
     return await deleteInPieces(store, action.range, call).finally(() => store.splitDeletions--);
   }
@@ -244,12 +271,10 @@ async function deleteInPieces(
   }
 }
 
-/** Set `isAnswerLarge` if the store has already refused these operations because their answer is too large. */
 export async function txn(
   store: EtcdStore,
   request: messages.TxnRequest,
   call: CallContext,
-  { isAnswerLarge = false } = {},
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
   const mayChange = isWriting(request);
@@ -257,9 +282,6 @@ export async function txn(
   const { transaction: planned } = plan;
   const waiting = mayChange ? store.expectAnswer(planned, call) : null;
   if (waiting !== null) await waiting;
-  // Pin the history first. The transaction may delete more than the history retains, and it must still return the keys
-  // that it read before the deletion.
-  let pin = mayChange ? store.history.pin() : null;
   const run = (transaction: Transaction): Promise<Answer> => {
     const body = encodeTransaction(transaction);
     return store.execute(
@@ -267,27 +289,27 @@ export async function txn(
       call,
     );
   };
-  try {
-    const inTurn = (done: Done | null): Done | null | Promise<null> =>
-      mayChange ? done : nullIfQueued(done, call);
-    const whole = isAnswerLarge
-      ? null
-      : await run(planned).then(
-          (answer) => inTurn(doneOf(answer)),
-          (error: unknown) => inTurn(nullIfTooLarge(error)),
-        );
-    const again = (): Promise<Done> =>
-      mayChange ? run(withoutReads(planned)).then(doneOf) : readAgain(store, planned, call);
-    const done: Done = whole ?? (await again());
-    const { succeeded, revision, outcomes } = done;
-    pin ??= store.history.pin();
-    if (whole !== null) return await plan.respond(call, { succeeded, revision, outcomes });
-    const ranges = withUnreadRanges(planned, succeeded, outcomes);
-    const response = await plan.respond(call, { succeeded, revision, outcomes: ranges });
-    return await new PreviousKeys(store, call, revision).addTo(response, request);
-  } finally {
-    if (pin !== null) store.history.unpin(pin);
-  }
+  const write = async (): Promise<FirstPages> =>
+    (await run(planned).then((answer) => pagesOf(planned, answer), nullIfTooLarge)) ??
+    unreadPages(planned, doneOf(await run(withoutReads(planned))));
+  const lists = new CallLists(store, call, !mayChange);
+  return await lists.build(async (isRepeated) => {
+    // Pin the history first. The transaction may delete more than the history retains, and it must still return the
+    // keys that it read before the deletion.
+    let pin = mayChange ? store.history.pin() : null;
+    try {
+      const pages = await (mayChange
+        ? write()
+        : firstPages(store, planned, call, isRepeated ? null : () => run(planned)));
+      pin ??= store.history.pin();
+      const response = await plan.respond(call, lists, pages);
+      if (!pages.isUnread) return response;
+      const context = { store, call, lists, revision: pages.revision, written: null };
+      return await new PreviousKeys(context).addTo(response, request);
+    } finally {
+      if (pin !== null) store.history.unpin(pin);
+    }
+  });
 }
 
 function nullIfTooLarge(error: unknown): null {

@@ -97,7 +97,7 @@ export type DeleteRequest = Message<typeof deleteRequest.fields>;
 export const deleteResponse = new MessageType({
   header: message(1, header),
   deleted: int64(2),
-  prev_kvs: list(message(3, keyValue)),
+  prev_kvs: longList(message(3, keyValue)),
 });
 export type DeleteResponse = Draft<typeof deleteResponse.fields>;
 

@@ -4,7 +4,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
 
-it('a node without free memory refuses an unlimited range of many keys, but not a range of a few long values', async () => {
+it('a node without free memory refuses lists of very many keys, but not a range of a few long values', async () => {
   const settings = { ...INITIAL_SETTINGS, quotaBytes: 20 * 2 ** 20 };
   // The process alone already uses more memory than this.
   const server = await startAlone({ memoryBytes: 64 * 2 ** 20, settings });
@@ -21,12 +21,13 @@ it('a node without free memory refuses an unlimited range of many keys, but not 
     const success = Array.from({ length: 40 }, () => ({ request_txn: { success: puts.splice(0, 100) } }));
     expect((await post('txn', { success })).status).toBe(200);
   }
-  expect(await (await post('range', everything)).text()).toContain(
+  const lists = Array.from({ length: 3 }, () => ({ request_range: everything }));
+  expect(await (await post('txn', { success: lists })).text()).toContain(
     'too little memory for the answer (--memory-bytes)',
   );
   expect(await (await post('range', { ...everything, limit: 3 })).json()).toMatchObject({ count: '60010' });
 
-  const success = [{ request_put: { key: 'AQ==' } }, { request_range: everything }];
+  const success = [{ request_put: { key: 'AQ==' } }, ...lists];
   expect(await (await post('txn', { success })).text()).toContain('the transaction was carried out, but');
 });
 

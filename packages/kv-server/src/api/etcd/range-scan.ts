@@ -3,10 +3,12 @@ import type { Action, KeyRange, Outcome } from '@seaworthy/client/wire';
 import type { WhenWritable } from '../../admission/semaphore.ts';
 import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
 import type { RecordList } from '../../machine/keys/record-list.ts';
+import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import { countRange, scanRange, type Budget, type Scanned } from '../../machine/transactions/ranges.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
 import { etcdError } from './errors.ts';
+import type { Filter } from './range-order.ts';
 import type { EtcdStore } from './store.ts';
 
 type Get = Extract<Action, { do: 'get' }>;
@@ -26,42 +28,84 @@ function clientOf(connection: object): WhenWritable {
   return client;
 }
 
+/** Runs one step of a call's work in the time that the scan scheduler gives to the call's connection. */
+function inSlice<Result>(store: EtcdStore, call: CallContext, step: () => Result): Promise<Result> {
+  const run = async (): Promise<Result> => {
+    if (call.isCancelled?.() === true) throw deadlineExceeded();
+    const result = step();
+    call.onProgress?.();
+    return result;
+  };
+  const { gate } = call;
+  if (gate !== undefined) gate.delayedReads++;
+  return new Promise((resolve) =>
+    store.service.scans.take(clientOf(call.caller.output ?? call), () => {
+      if (gate !== undefined) gate.delayedReads--;
+      resolve(run());
+    }),
+  );
+}
+
+/** Runs `work` to its end, with each piece as one step. */
+export async function inSlices<Result>(
+  store: EtcdStore,
+  call: CallContext,
+  work: Generator<void, Result, undefined>,
+): Promise<Result> {
+  for (;;) {
+    const step = await inSlice(store, call, () => work.next());
+    if (step.done === true) return step.value;
+  }
+}
+
 /**
  * Reads the rest of a range in steps, directly from the store. The query for the first page has checked the
  * permission for the whole range, and the caller pins the history.
  */
 export class RangeScan {
   readonly #store: EtcdStore;
-  /** The scan continues on this state even if a snapshot replaces the machine's state. */
   readonly #state: KeyValueStore;
   readonly #call: CallContext;
   readonly #action: Get;
   /** What is left of the range; null at its end. */
   #range: KeyRange | null;
-  readonly #client: WhenWritable;
 
-  constructor(store: EtcdStore, call: CallContext, action: Get) {
+  /** All scans of a range must get the same `state`, because a snapshot may replace the machine's state meanwhile. */
+  constructor(store: EtcdStore, call: CallContext, action: Get, state: KeyValueStore) {
     this.#store = store;
-    this.#state = store.machine.store;
+    this.#state = state;
     this.#call = call;
     this.#action = action;
     this.#range = action.range;
-    this.#client = clientOf(call.caller.output ?? call);
   }
 
   get isDone(): boolean {
     return this.#range === null;
   }
 
-  /** Runs one step, which adds at most `limit` keys to `list`. */
-  async select(list: RecordList, limit: number): Promise<void> {
+  /** Runs one step, which adds keys to `list` as far as it has room. */
+  async select(list: RecordList, filter: Filter | null): Promise<void> {
     const state = this.#state;
-    await this.#step({ limit }, (action) =>
-      scanRange(state, action, { ...STEP }, (location) => {
-        state.refer(list, location);
-        return 0;
+    await this.#step({ limit: 0 }, (action) =>
+      // The scan ends when the budget of bytes is spent, so the list's entries stand in for bytes.
+      scanRange(state, action, { ...STEP, bytes: list.length + list.room }, (location) => {
+        if (filter === null || filter(state.historyAt(location))) state.refer(list, location);
+        return list.length;
       }),
     );
+  }
+
+  /** Counts the keys that are left and that pass `filter`. */
+  async countMatches(filter: Filter): Promise<number> {
+    const state = this.#state;
+    let matches = 0;
+    const take = (location: RecordLocation): number => {
+      if (filter(state.historyAt(location))) matches++;
+      return 0;
+    };
+    while (!this.isDone)
+      await this.#step({ limit: 0 }, (action) => scanRange(state, action, { ...STEP }, take));
+    return matches;
   }
 
   /** Counts all keys that are left. */
@@ -76,23 +120,13 @@ export class RangeScan {
 
   #step(changes: Partial<Get>, scan: (action: Get) => Scanned): Promise<number> {
     const action = { ...this.#action, ...changes, range: this.#range as KeyRange };
-    const run = async (): Promise<number> => {
-      if (this.#call.isCancelled?.() === true) throw deadlineExceeded();
+    return inSlice(this.#store, this.#call, () => {
       if (!this.#state.holds(action.revision))
         throw etcdError('outOfRange', 'mvcc: required revision has been compacted');
       const { count, next } = scan(action);
       this.#range = restOf(action, next);
-      this.#call.onProgress?.();
       return count;
-    };
-    const { gate } = this.#call;
-    if (gate !== undefined) gate.delayedReads++;
-    return new Promise((resolve) =>
-      this.#store.service.scans.take(this.#client, () => {
-        if (gate !== undefined) gate.delayedReads--;
-        resolve(run());
-      }),
-    );
+    });
   }
 }
 

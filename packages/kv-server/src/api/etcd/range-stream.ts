@@ -1,4 +1,4 @@
-import type { Outcome } from '@seaworthy/client/wire';
+import type { Action, Outcome } from '@seaworthy/client/wire';
 
 import { stream, type CallContext, type StreamMethod } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -8,10 +8,12 @@ import {
   rangeRequest,
   rangeStreamResponse,
   SORT,
+  type Header,
   type RangeRequest,
   type RangeResponse,
 } from './messages.ts';
-import { checkRange, isFiltered, RangePlan } from './range.ts';
+import { isFiltered } from './range-order.ts';
+import { checkRange, RangePlan } from './range.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
 
 /**
@@ -23,12 +25,9 @@ export function rangeStream(store: EtcdStore): StreamMethod {
   return stream(rangeRequest, rangeStreamResponse, (outgoing, call) => {
     let hasBegun = false;
     let isWanted = true;
-    const send = async (request: RangeRequest): Promise<void> => {
-      for await (const range_response of pagesOf(store, request, call)) {
-        if (!isWanted) return;
-        outgoing.send({ range_response });
-      }
-      outgoing.end();
+    const send = (range_response: RangeResponse): boolean => {
+      if (isWanted) outgoing.send({ range_response });
+      return isWanted;
     };
     return {
       onMessage: (request) => {
@@ -38,7 +37,10 @@ export function rangeStream(store: EtcdStore): StreamMethod {
         // Copy the keys. They are views of a message that may have megabytes, which a slow client would keep in
         // memory.
         const kept = { ...request, key: Buffer.from(request.key), range_end: Buffer.from(request.range_end) };
-        send(kept).catch((error: unknown) => outgoing.fail(error));
+        sendPages(store, kept, call, send).then(
+          () => outgoing.end(),
+          (error: unknown) => outgoing.fail(error),
+        );
       },
       onEnd: () => {
         if (!hasBegun) outgoing.fail(new GrpcError('internal', 'the call has no message'));
@@ -56,32 +58,39 @@ function checkStreamable(request: RangeRequest): void {
     throw new GrpcError('unimplemented', 'RangeStream does not support revision filters');
 }
 
-/** Only the last page has the header, `more` and `count`. */
-async function* pagesOf(
+/** Only the last page has the header, `more` and `count`. `send` returns whether more pages are wanted. */
+async function sendPages(
   store: EtcdStore,
   request: RangeRequest,
   call: CallContext,
-): AsyncGenerator<RangeResponse, void, undefined> {
-  if (request.count_only) return yield await range(store, request, call);
+  send: (page: RangeResponse) => boolean,
+): Promise<void> {
+  if (request.count_only) return void send(await range(store, request, call));
   const { action } = new RangePlan(store, request);
   const later = { ...pastLogin(call), needsLeader: false };
-  let done = await store.query(only(action), request.serializable, call);
-  const header = store.header(done.revision);
-  const revision = action.revision || done.revision;
-  for (let count = 0; ;) {
+  let header: Header | undefined;
+  let { revision } = action;
+  let count = 0;
+  // Each page has a function call of its own, so that its decoded keys are gone while the next page waits for the
+  // client. The result is the key at which the range continues, or null.
+  const sendPage = async (page: Action): Promise<Uint8Array | null> => {
+    const isFirst = header === undefined;
+    const done = await store.query(only(page), !isFirst || request.serializable, isFirst ? call : later);
+    header ??= store.header(done.revision);
+    revision ||= done.revision;
     const { items, next } = done.outcomes[0] as Extract<Outcome, { did: 'get' }>;
     const kvs = items.map(store.keyValue);
     count += items.length;
-    if (next === null) return yield { header, kvs, count };
-    if (action.limit > 0 && count >= action.limit) {
-      const rest = { ...request, key: next, revision: revision + 1, serializable: true, count_only: true };
-      const left = Number((await range(store, rest, later)).count ?? 0);
-      return yield { header, kvs, more: left > 0, count: count + left };
-    }
-    if (kvs.length > 0) yield { kvs };
+    if (next !== null && (action.limit === 0 || count < action.limit))
+      return kvs.length === 0 || send({ kvs }) ? Buffer.from(next) : null;
+    const rest = { ...request, revision: revision + 1, serializable: true, count_only: true };
+    const left = next === null ? 0 : Number((await range(store, { ...rest, key: next }, later)).count ?? 0);
+    send({ header, kvs, more: left > 0, count: count + left });
+    return null;
+  };
+  for (let key = await sendPage(action); key !== null;) {
     await store.pause();
     const limit = action.limit === 0 ? 0 : action.limit - count;
-    const page = { ...action, range: { key: next, end: action.range.end }, revision, limit };
-    done = await store.query(only(page), true, later);
+    key = await sendPage({ ...action, range: { key, end: action.range.end }, revision, limit });
   }
 }

@@ -10,8 +10,8 @@ import {
 import { LazyList } from '../grpc/lazy-list.ts';
 import type { CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
-import { GrpcError } from '../grpc/status.ts';
 import type { Done } from '../shared/store-calls.ts';
+import type { CallLists } from './call-lists.ts';
 import { checkKeysDiffer } from './distinct-keys.ts';
 import { etcdError, failAfterChange } from './errors.ts';
 import { isLeaseId, numberOfLease } from './lease-ids.ts';
@@ -28,7 +28,7 @@ import type {
   TxnResponse,
 } from './messages.ts';
 import { COMPARE_TARGETS } from './messages.ts';
-import { checkRange, RangePlan } from './range.ts';
+import { checkRange, RangePlan, type RangeContext } from './range.ts';
 import { leaseOf, rangeOf, type EtcdStore } from './store.ts';
 
 /** Maximum number of entries in each list of a transaction. */
@@ -121,11 +121,7 @@ interface Step {
 }
 
 /** The state that is carried along while the responses to a transaction's operations are built in order. */
-interface Finishing {
-  readonly store: EtcdStore;
-  readonly call: CallContext;
-  /** The revision of the transaction, in this store's numbering. */
-  readonly revision: number;
+interface Finishing extends RangeContext {
   /**
    * Whether the header shows `revision`. Operations before the transaction's first change show the previous
    * revision.
@@ -174,10 +170,15 @@ export class TxnPlan {
   }
 
   /** Builds the response, and reads the remaining pages of its ranges. */
-  async respond(call: CallContext, { succeeded, outcomes, revision }: Done): Promise<TxnResponse> {
+  async respond(
+    call: CallContext,
+    lists: CallLists,
+    { succeeded, outcomes, revision }: Done,
+  ): Promise<TxnResponse> {
     const store = this.#store;
     const written = outcomes.some(isChange) ? [] : null;
-    const at = { written, store, call, revision, isChanged: written === null, answeredBytes: 0 };
+    lists.hasChanged = written !== null;
+    const at = { written, store, call, lists, revision, isChanged: written === null, answeredBytes: 0 };
     try {
       return {
         header: store.header(revision),
@@ -201,9 +202,7 @@ export class TxnPlan {
       } else if (plan === null) responses.push(writeResponse(action, outcome, at));
       else {
         checkAnswered(at);
-        const found =
-          plan.finishSingle(at.store, outcome) ??
-          (await plan.finish(at.store, at.call, outcome, at.revision, at.written));
+        const found = plan.finishSingle(at.store, outcome) ?? (await plan.finish(at, outcome));
         responses.push(rangeResponse(found, at, plan.bytesPerKey));
       }
     }
@@ -247,14 +246,10 @@ function rangeResponse({ kvs, more, count }: RangeResponse, at: Finishing, bytes
  * Limits the bytes that the ranges return. Otherwise a request of 10 KB could make the node hold a thousand copies
  * of the store.
  */
-function checkAnswered({ answeredBytes, store }: Finishing): void {
+function checkAnswered({ answeredBytes, store, lists }: Finishing): void {
   if (answeredBytes <= MAX_REPEATED_BYTES) return;
   const most = MAX_REPEATED_BYTES + 2 * store.machine.heldBytes;
-  if (answeredBytes > most)
-    throw new GrpcError(
-      'resourceExhausted',
-      `the transaction was carried out, but its ranges return more than ${most} bytes; set limits`,
-    );
+  if (answeredBytes > most) throw lists.refusal(`the ranges return more than ${most} bytes`);
 }
 
 /** Whether an action changed any key. */

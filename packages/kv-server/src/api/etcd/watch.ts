@@ -59,6 +59,8 @@ interface Watcher {
   readonly number: SharedFields;
   readonly request: WatchOptions;
   readonly range: KeyRange;
+  /** Releases the memory that is reserved for the keys of `range`. */
+  readonly release: () => void;
   /** The next revision to deliver, in this store's numbering. */
   since: number;
   open: OpenWatch | null;
@@ -116,10 +118,15 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   onGone(): void {
     this.#isOver = true;
-    const all = [...this.#watchers.values()];
-    // Clear the map first, because a watcher that is still registered is reopened when its watch ends.
-    this.#watchers.clear();
-    for (const { open } of all) open?.end();
+    for (const watcher of [...this.#watchers.values()]) this.#drop(watcher);
+  }
+
+  #drop(watcher: Watcher): void {
+    // Unregister the watcher first, because a watcher that is still registered is reopened when its watch ends.
+    this.#watchers.delete(watcher.id);
+    watcher.open?.end();
+    // A watcher that has not begun keeps its keys until it has been admitted or denied.
+    if (watcher.since > 0) watcher.release();
   }
 
   #create(request: WatchCreate): void {
@@ -135,8 +142,10 @@ export class WatchStream implements Incoming<WatchRequest> {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     const { memoryGuard, watching } = this.#store.service;
     const pending = Math.max(this.#answers.waiting, this.#store.resumedWatches.waiting);
-    if (!memoryGuard.admitsAnother('watch', watching + pending))
-      return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
+    const release = memoryGuard.admitsAnother('watch', watching + pending)
+      ? memoryGuard.reserveWatchKeys(key.length + request.range_end.length)
+      : null;
+    if (release === null) return this.#refuse(`etcdserver: too many requests: ${NO_MEMORY}`);
     const id = request.watch_id === 0 ? this.#chooseId() : request.watch_id;
     const number = new SharedFields(watchResponse, () => ({ watch_id: id }));
     const watcher: Watcher = {
@@ -144,6 +153,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       number,
       request: optionsOf(request),
       range,
+      release,
       since: 0,
       open: null,
       retries: 0,
@@ -165,6 +175,7 @@ export class WatchStream implements Incoming<WatchRequest> {
 
   #deny(watcher: Watcher, cursor: WatchCursor, error: unknown): void {
     cursor.close();
+    watcher.release();
     if (this.#isOver) return;
     if (!(error instanceof GrpcError) || error.code === 'unavailable') return this.#outgoing.fail(error);
     if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
@@ -233,6 +244,7 @@ export class WatchStream implements Incoming<WatchRequest> {
     const { request, id } = watcher;
     // The cursor's hold on the history can end here, because the watch takes its own hold before this call returns.
     cursor.close();
+    if (this.#watchers.get(id) !== watcher) watcher.release();
     if (this.#isOver) return;
     watcher.since = startOf(request) ?? revision + 1;
     const deliveredUpTo = Math.min(revision, watcher.since - 1);
@@ -311,7 +323,7 @@ export class WatchStream implements Incoming<WatchRequest> {
       return this.#outgoing.fail(
         refusal.code === 'not_leader' ? etcdError('unavailable', 'no leader') : error,
       );
-    this.#watchers.delete(watcher.id);
+    this.#drop(watcher);
     const header = this.#store.header();
     this.#outgoing.send({ header, watch_id: watcher.id, canceled: true, cancel_reason: reasonOf(error) });
   }
@@ -321,7 +333,7 @@ export class WatchStream implements Incoming<WatchRequest> {
    * in this store's numbering.
    */
   #cancelCompacted(watcher: Watcher, { since = 0, message, limit }: LimitRefusal): void {
-    this.#watchers.delete(watcher.id);
+    this.#drop(watcher);
     const { cluster_id, member_id, raft_term } = this.#store.header();
     this.#outgoing.send({
       header: { cluster_id, member_id, raft_term },
@@ -335,8 +347,7 @@ export class WatchStream implements Incoming<WatchRequest> {
   #cancel(id: Int): void {
     const watcher = this.#watchers.get(id);
     if (watcher === undefined) return;
-    this.#watchers.delete(id);
-    watcher.open?.end();
+    this.#drop(watcher);
     this.#answers.add(() =>
       this.#outgoing.send({ header: this.#store.header(), watch_id: id, canceled: true }),
     );

@@ -1,3 +1,4 @@
+import type { ListReservation } from '../../admission/list-memory.ts';
 import {
   SHORT_ANSWER_BYTES,
   type OutputAccount,
@@ -18,9 +19,8 @@ const FULL_FOR_WRITES_BYTES = 4 * 1_048_576;
 export class CallQueues {
   readonly output: OutputAccount | undefined;
   /**
-   * Admits lists, which are reads with long answers. While a list is still selecting its keys, no output account
-   * includes its memory. The next list therefore begins only when the others have selected their keys, and only if the
-   * node still has memory to spare.
+   * Admits lists, which are reads with long answers. The next list begins only when the others have selected their
+   * keys, and only if the node still has memory to spare, so that one connection cannot take all memory for lists.
    */
   readonly lists: Semaphore;
   /** Writes that return stored values. */
@@ -60,6 +60,7 @@ export class CallGate implements OutputGate {
   #waitsFor: 'output' | 'lists' | 'writes' | null = null;
   #list: 'none' | 'selecting' | 'sending' = 'none';
   #expectedBytes = 0;
+  #kept: { readonly reservation: ListReservation; readonly release: () => void } | null = null;
   #isClosed = false;
 
   constructor(queues: CallQueues) {
@@ -79,6 +80,7 @@ export class CallGate implements OutputGate {
   /** Whether other calls are waiting for this call to end. */
   get delaysOthers(): boolean {
     const { lists, writes } = this.#queues;
+    if (this.#kept?.reservation.delaysOthers === true) return true;
     if (this.#list === 'sending') return lists.waiting > 0 && this.#queues.isFull;
     return this.#expectedBytes > 0 && writes.waiting > 0;
   }
@@ -115,6 +117,13 @@ export class CallGate implements OutputGate {
     });
   }
 
+  /** Keeps the memory of the call's lists reserved until the call ends, and then calls `release`. */
+  keep(reservation: ListReservation, release: () => void): void {
+    if (this.#kept !== null) throw new Error('a call has only one response');
+    if (this.#isClosed) release();
+    else this.#kept = { reservation, release };
+  }
+
   /** Records that the cluster has answered the call's write, if the call made one. */
   noteAnswer(): void {
     if (this.#expectedBytes > 0 && this.#queues.unansweredWrites.delete(this))
@@ -139,6 +148,8 @@ export class CallGate implements OutputGate {
     const list = this.#list;
     this.#list = 'none';
     this.#isClosed = true;
+    this.#kept?.release();
+    this.#kept = null;
     if (list === 'sending') this.#queues.sending--;
     if (list !== 'none') this.#queues.lists.release(1);
     this.#releaseExpected();

@@ -1,6 +1,7 @@
 import { owned } from '@seaworthy/core/internal';
 
 import type { MethodMeter } from '../../health/grpc-meter.ts';
+import { requestBytes } from './decoded-bytes.ts';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import type { CallHeaders } from './grpc-connection.ts';
 import { encodeHeaders } from './http2/hpack.ts';
@@ -285,7 +286,7 @@ export class GrpcCall implements StreamListener, Outgoing, Responder {
     this.#hasBegun = true;
     const request = method.request.decode(encoded, this.#maxFields);
     if (method.start === undefined || encoded.length > UNCOUNTED_BYTES)
-      this.#awaitAnswer(method, request, encoded.length);
+      this.#awaitAnswer(method, request, requestBytes(encoded.length, request));
     else method.start(request, this.#options.context, this);
   }
 

@@ -82,7 +82,7 @@ function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Piece[],
   const pieces: Piece[] = [];
   for (const [name, field] of Object.entries(type.fields)) {
     const value = draft[name];
-    if (field.type === undefined || !isLong(value)) {
+    if ((field.type === undefined && !field.isList) || !isLong(value)) {
       pieces.push({ length: type.lengthOf({ [name]: value }), encode: () => type.encode({ [name]: value }) });
       continue;
     }
@@ -94,7 +94,7 @@ function* piecesOf(type: MessageType, draft: AnyDraft): Generator<void, Piece[],
         const encode = (): Buffer => type.encode({ [name]: items.slice(from, to) });
         pieces.push({ length: type.lengthOf({ [name]: group.short }), encode });
       } else {
-        const inner = yield* piecesOf(field.type(), group.long);
+        const inner = yield* piecesOf(field.type?.() as MessageType, group.long);
         writer.begin();
         writer.varint(lengthOf(inner));
         writer.varint(8 * field.number + 2);
@@ -118,7 +118,7 @@ function lengthOf(pieces: readonly Piece[]): number {
 /** The text of {@link toJson} in pieces. */
 export function* longJson(type: MessageType, draft: AnyDraft): Generator<string, void, undefined> {
   const long = Object.entries(type.fields).filter(
-    ([name, field]) => field.type !== undefined && isLong(draft[name]),
+    ([name, field]) => (field.type !== undefined || field.isList) && isLong(draft[name]),
   );
   const without = Object.fromEntries(long.map(([name]) => [name, undefined]));
   const start = toJson(type, { ...draft, ...without }).slice(0, -1);
@@ -130,7 +130,8 @@ export function* longJson(type: MessageType, draft: AnyDraft): Generator<string,
       yield before;
       before = ',';
       if ('long' in group) yield* longJson(inner, group.long);
-      else yield group.short.map((item) => toJson(inner, item)).join(',');
+      // Cut the items out of the text `{"name":[items]}`.
+      else yield toJson(type, { [name]: group.short }).slice(name.length + 5, -2);
     }
     if (field.isList) yield before === ',' ? ']' : `${before}]`;
   }

@@ -192,8 +192,8 @@ export class MessageType<All extends Fields = Fields> {
   }
 
   /** {@link encode} with gRPC's length prefix. The length includes `moreBytes` that the caller appends. */
-  encodeFramed(draft: Draft<All>, moreBytes = 0): Buffer {
-    writer.begin();
+  encodeFramed(draft: Draft<All>, moreBytes = 0, expectedLength = 0): Buffer {
+    writer.begin(expectedLength);
     this.write(draft);
     writer.uint32(writer.length + moreBytes);
     writer.byte(0);
@@ -281,8 +281,11 @@ export class SharedFields<All extends Fields = Fields> {
    * protobuf allows fields in any order.
    */
   framed(moreBytes: number): Buffer {
-    if (this.#framed === null) this.#framed = this.#keep(this.#type.encodeFramed(this.draft, moreBytes));
-    else if (this.#moreBytes !== moreBytes) {
+    if (this.#framed === null) {
+      const { draft } = this;
+      const length = PREFIX_BYTES + this.#type.lengthOf(draft);
+      this.#framed = this.#keep(this.#type.encodeFramed(draft, moreBytes, length));
+    } else if (this.#moreBytes !== moreBytes) {
       // Make a copy, because a stream may not have sent the earlier encoding yet.
       this.#framed = owned(Buffer.from(this.#framed));
       this.#framed.writeUInt32BE(this.#framed.length - PREFIX_BYTES + moreBytes, 1);

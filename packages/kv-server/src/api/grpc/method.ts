@@ -15,6 +15,8 @@ export interface CallContext {
   readonly whenWritable: WhenWritable;
   /** Admits the call's answers. Default: the account of the caller's connection. */
   readonly gate?: CallGate | undefined;
+  /** For a call without a gate: registers a listener for the end of the response. */
+  readonly onSent?: (listener: () => void) => void;
   /** Whether the caller can split a transaction that is refused. If so, the limits of a native transaction apply. */
   readonly isDivisible?: boolean;
   /** Whether to skip the interceptors, because they have already seen the request that caused this work. */

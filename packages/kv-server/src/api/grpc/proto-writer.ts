@@ -24,12 +24,19 @@ export class ProtoWriter {
     return this.#bytes.length - this.#at;
   }
 
-  begin(): void {
-    if (this.#bytes.length > KEPT_BYTES) this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
+  /** A long message should give its exact `length`, because growing and copying would take four times its memory. */
+  begin(length = 0): void {
+    if (length > KEPT_BYTES) this.#bytes = Buffer.allocUnsafe(length);
+    else if (this.#bytes.length > KEPT_BYTES) this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
     this.#at = this.#bytes.length;
   }
 
   finish(): Buffer {
+    if (this.#at === 0 && this.#bytes.length > KEPT_BYTES) {
+      const whole = this.#bytes;
+      this.begin();
+      return whole;
+    }
     const written = Buffer.allocUnsafe(this.length);
     this.#bytes.copy(written, 0, this.#at);
     return written;

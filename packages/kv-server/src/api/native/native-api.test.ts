@@ -126,6 +126,7 @@ describe('the native API', () => {
     const { listener, native } = await serve();
     const peer = await new Peer(listener).welcomed();
     expect(decodeWelcome(peer.frames[0] as Buffer)).toEqual({
+      pausesWatches: true,
       node: 'n1',
       cluster: 'test',
       leader: 'n1',

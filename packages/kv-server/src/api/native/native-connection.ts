@@ -16,13 +16,14 @@ import {
   WireError,
 } from '@seaworthy/client/wire';
 import type { Cancel, Clock } from '@seaworthy/core';
+import { owned } from '@seaworthy/core/internal';
 
 import { SLOW_READER_MS } from '../../admission/output-account.ts';
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { TickBudget } from '../../admission/tick-budget.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { refusal, tooFast } from '../../service/refusals.ts';
+import { NO_MEMORY_FOR_WATCH, refusal, tooFast } from '../../service/refusals.ts';
 import type { RequestContext } from '../../service/request-context.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { ClientSocket } from './client-socket.ts';
@@ -174,7 +175,7 @@ export class NativeConnection {
       },
     });
     const inFlight = Math.min(welcome.limits.inFlight, ADVERTISED_IN_FLIGHT);
-    socket.send(encodeWelcome({ ...welcome, limits: { ...welcome.limits, inFlight } }));
+    socket.send(encodeWelcome({ ...welcome, pausesWatches: true, limits: { ...welcome.limits, inFlight } }));
   }
 
   /** The number of requests that are waiting for their answers. */
@@ -279,7 +280,7 @@ export class NativeConnection {
   #onRequest({ id, bytes }: Item): void {
     const { service } = this.#options;
     const op = peekOperation(bytes);
-    if (op === 'watch' && this.#watches.end(id)) return;
+    if (op === 'watch' && this.#watches.control(id, bytes)) return;
     if (this.#inFlight >= service.limits.inFlight)
       return this.#refuseBusy(id, `too many open requests on this connection: ${this.#inFlight}`);
     if (this.#unsentBytes() > BUSY_BYTES && op === 'get')
@@ -287,7 +288,8 @@ export class NativeConnection {
     const { rates } = service;
     const waitMs = rates === null ? 0 : rates.take(this.#address, bytes.length);
     if (waitMs > 0) return this.#refuse(id, tooFast(waitMs));
-    if (op === 'watch') return this.#onWatch(id, bytes);
+    // The watch's callbacks keep its request, which must not keep the rest of the frame.
+    if (op === 'watch') return this.#onWatch(id, owned(bytes));
     if (bytes.length > UNCOUNTED_BYTES) return this.#onCounted(id, bytes);
     this.#inFlight++;
     const respond = (reply: Reply): void => {
@@ -299,8 +301,10 @@ export class NativeConnection {
 
   #onWatch(id: number, bytes: Uint8Array): void {
     const { memoryGuard, watching } = this.#options.service;
-    if (!memoryGuard.admitsAnother('watch', watching))
-      return this.#refuseBusy(id, 'the server has too little memory for another watch');
+    const release = memoryGuard.admitsAnother('watch', watching)
+      ? memoryGuard.reserveWatchKeys(bytes.length)
+      : null;
+    if (release === null) return this.#refuseBusy(id, NO_MEMORY_FOR_WATCH);
     this.#inFlight++;
     this.#watches.begin(id, (onEnd) =>
       this.#options.service.openWatch(
@@ -308,6 +312,7 @@ export class NativeConnection {
         (reply, hasMore) => {
           if (!hasMore) {
             this.#inFlight--;
+            release();
             onEnd();
           }
           this.#reply(id, reply);

@@ -1,3 +1,5 @@
+import { pauseIn } from '@seaworthy/client/wire';
+
 import type { OpenWatch } from '../../service/watch/watches.ts';
 
 /** The open watches of one connection, by request id. */
@@ -17,11 +19,16 @@ export class OpenWatches {
     if (watch !== null && !isOver) this.#open.set(id, watch);
   }
 
-  /** Ends the watch of a request, and returns whether there was such a watch. */
-  end(id: number): boolean {
+  /**
+   * Carries out a `watch` command that pauses, resumes or ends the watch of a request. Returns false if the command is
+   * meant to open a watch. A pause or resumption gets no reply, even if the watch has just ended.
+   */
+  control(id: number, command: Uint8Array): boolean {
     const watch = this.#open.get(id);
-    watch?.end();
-    return watch !== undefined;
+    const isPaused = pauseIn(command);
+    if (isPaused === null) watch?.end();
+    else watch?.setPaused?.(isPaused);
+    return watch !== undefined || isPaused !== null;
   }
 
   /** Ends all watches, when the connection closes. */

@@ -9,6 +9,7 @@ import { owned } from '@seaworthy/core/internal';
 
 import { Semaphore } from '../../admission/semaphore.ts';
 import type { KvService } from '../../service/kv-service.ts';
+import { NO_MEMORY_FOR_WATCH } from '../../service/refusals.ts';
 import { WatchCursor } from '../../service/watch/history-holds.ts';
 import { ApiError } from './api-error.ts';
 import { only, query, type Execute } from './store-calls.ts';
@@ -28,12 +29,17 @@ export function watchSlots(count: number = MAX_WATCHERS): Semaphore {
  * no slot is free.
  */
 export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService, feed: WatchFeed): () => void {
+  const release = memoryGuard.reserveWatchKeys(feed.keyBytes);
+  if (release === null) throw new ApiError('busy', NO_MEMORY_FOR_WATCH);
   const leave = memoryGuard.admitsAnother('feed', limiter.taken) ? limiter.enter() : null;
-  if (leave === null)
+  if (leave === null) {
+    release();
     throw new ApiError('busy', `too many watches are open on this server: ${limiter.taken}`);
+  }
   return () => {
     feed.close();
     leave();
+    release();
   };
 }
 
@@ -64,6 +70,11 @@ export class WatchFeed {
     const { key, end } = request.range;
     this.#request = { ...request, range: { key: owned(key), end: end === null ? null : owned(end) } };
     this.#since = since;
+  }
+
+  get keyBytes(): number {
+    const { key, end } = this.#request.range;
+    return key.length + (end?.length ?? 0);
   }
 
   /**

@@ -7,6 +7,7 @@ export class KeySet implements Iterable<string> {
   /** Long keys, indexed by their digests. Few leases have any. */
   #long: Map<string, string> | null = null;
   #weight = 0;
+  #bytes = 0;
 
   get size(): number {
     return this.#short.size + (this.#long?.size ?? 0);
@@ -17,6 +18,11 @@ export class KeySet implements Iterable<string> {
     return this.#weight;
   }
 
+  /** The sum of the lengths of all keys. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   has(key: Uint8Array): boolean {
     return this.#holderOf(key)?.has(mapKeyOf(key)) === true;
   }
@@ -25,11 +31,15 @@ export class KeySet implements Iterable<string> {
     const { size } = this;
     if (key.length <= MAX_MAP_KEY_BYTES) this.#short.add(keyToString(key));
     else (this.#long ??= new Map()).set(mapKeyOf(key), keyToString(key));
-    if (this.size > size) this.#weight += weightOf(key);
+    if (this.size === size) return;
+    this.#weight += weightOf(key);
+    this.#bytes += key.length;
   }
 
   delete(key: Uint8Array): void {
-    if (this.#holderOf(key)?.delete(mapKeyOf(key)) === true) this.#weight -= weightOf(key);
+    if (this.#holderOf(key)?.delete(mapKeyOf(key)) !== true) return;
+    this.#weight -= weightOf(key);
+    this.#bytes -= key.length;
   }
 
   [Symbol.iterator](): Iterator<string> {

@@ -82,7 +82,8 @@ function pageOf<Piece extends { readonly length: number }>(
       pieces.push(piece);
       bytes += piece.length;
       if (bytes > PAGE_BYTES) end = endOf(store, revision, end);
-      if (bytes <= (revision === since ? maxFirstBytes : MAX_REVISION_BYTES)) continue;
+      if (bytes <= (revision === since ? maxFirstBytes : Math.min(maxFirstBytes, MAX_REVISION_BYTES)))
+        continue;
       return revision === since ? null : { pieces: pieces.slice(0, first), through: current - 1 };
     }
     compared += work;

@@ -103,6 +103,7 @@ class InterceptedService extends KvService {
         isEnded = true;
         open?.end();
       },
+      setPaused: (isPaused) => open?.setPaused?.(isPaused),
       get told(): number | null {
         return open?.told ?? null;
       },

@@ -50,7 +50,7 @@ describe('a watch that waits for its client', () => {
     const watch = (since: number) => {
       const heard: (number | string)[] = [];
       const turns: Waiter[] = [];
-      const { end } = watches.watch(
+      const { end, setPaused } = watches.watch(
         { ...ALL, since, waitMs: 30_000, stays: true },
         (reply) => heard.push(...heardIn(reply)),
         (turn) => void turns.push(turn),
@@ -59,7 +59,7 @@ describe('a watch that waits for its client', () => {
         for (clock.runDeferred(); turns.length > 0; clock.runDeferred()) turns.shift()?.(true);
         return heard;
       };
-      return { end, readAll };
+      return { end, setPaused, readAll };
     };
     write(20);
     return { clock, store, write, watch };
@@ -95,6 +95,19 @@ describe('a watch that waits for its client', () => {
     clock.advance(MAX_HOLD_MS + 1_000);
     compactAll(store);
     expect([store.journal.passedCost, stalled.readAll()]).toEqual([0, ['compacted']]);
+  });
+
+  it('gets nothing while it is paused, and holds its history for as long as the pause is renewed', () => {
+    const { clock, store, watch } = setUp(10_000_000);
+    const paused = watch(1);
+    for (let round = 0; round < 4; round++) {
+      paused.setPaused?.(true);
+      expect(paused.readAll()).toEqual([]);
+      compactAll(store);
+      clock.advance(MAX_HOLD_MS / 2);
+    }
+    paused.setPaused?.(false);
+    expect(paused.readAll()).toEqual(upTo(20));
   });
 
   it('holds no history after it has ended', () => {

@@ -26,7 +26,13 @@ export class WatchService {
   ) {
     this.#guard = guard;
     this.#counters = counters;
-    this.watches = new Watches(clock, stateMachine, onInternal, () => memory.watchHistoryBytes);
+    this.watches = new Watches(
+      clock,
+      stateMachine,
+      onInternal,
+      () => memory.watchHistoryBytes,
+      (bytes) => memory.admitsWhole(bytes),
+    );
     this.#stalls = new StallDetector({
       clock,
       applied: () => stateMachine.lastIndex,

@@ -2,6 +2,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { owned } from '@seaworthy/core/internal';
 import type { KeyRange, Reply, WatchRequest } from '@seaworthy/client/wire';
 
+import { ASSURED_ANSWER_BYTES } from '../../admission/memory-guard.ts';
 import type { OutputAccount } from '../../admission/output-account.ts';
 import type { LimitRefusal } from '../../machine/refused.ts';
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
@@ -22,6 +23,8 @@ export type OnChanges = (reply: Reply, hasMore: boolean) => void;
 
 export interface OpenWatch {
   readonly end: () => void;
+  /** @internal A paused watch gets no changes, but keeps its hold on the history like any watch that lags. */
+  readonly setPaused?: (isPaused: boolean) => void;
   /**
    * The revision up to which all changes have been delivered. Null while a delivery is pending, and after the watch has
    * ended.
@@ -31,8 +34,8 @@ export interface OpenWatch {
 
 interface WantedWatch extends WatchRequest {
   /**
-   * Returns the size limit for the changes of one revision. It is called only if a revision exceeds
-   * `MAX_REVISION_BYTES`.
+   * Returns the size limit for the changes of one revision. It is called only for a large revision, and counts only
+   * if it exceeds `MAX_REVISION_BYTES`.
    */
   readonly maxRevisionBytes?: (() => number) | undefined;
   readonly cursor?: WatchCursor | undefined;
@@ -57,6 +60,10 @@ interface Waiter {
   readonly run: (isWanted: boolean) => void;
   /** Whether a delivery is queued. A queued delivery will include all changes up to the time at which it runs. */
   isQueued: boolean;
+  /** While the watch is paused, a delivery that comes up stays queued, which makes the watch `postponed`. */
+  flow: 'running' | 'paused' | 'postponed';
+  /** How often in a row the node had no memory for the watch's next revision. */
+  shortages: number;
   isOver: boolean;
   /** Stops the timer. */
   cancel: () => void;
@@ -85,6 +92,9 @@ const COMPARED_AT_ONCE = 50_000;
 const FAR_BEHIND = 256;
 /** A server without a leader for this long may be partitioned, and miss changes. */
 const LEADERLESS_MS = 2_000;
+/** A watch tries this often, at this interval, to get the memory for a large revision. */
+const MAX_SHORTAGES = 120;
+const SHORTAGE_MS = 500;
 const CUT_OFF = 'this server has no leader, and may be cut off';
 const STALLED = 'this server does not keep up with its leader; watch on another one';
 const NOTHING = new Uint8Array(0);
@@ -98,6 +108,7 @@ export class Watches {
   readonly #clock: Clock;
   readonly #machine: KvStateMachine;
   readonly #onInternal: (error: unknown) => void;
+  readonly #admitsPage: (bytes: number) => boolean;
   readonly #scans: ScanScheduler;
   readonly #groups = new Map<string, Group>();
   /** Groups that watch a single key, by the key. */
@@ -121,14 +132,17 @@ export class Watches {
 
   /**
    * `onInternal` receives errors from encoding changes. Such an error ends only the affected watches. `heldBytes` returns
-   * how much compacted history may be kept for watches.
+   * how much compacted history may be kept for watches. `admitsPage` tells whether there is memory for a page with a
+   * large revision.
    */
   constructor(
     clock: Clock,
     machine: KvStateMachine,
     onInternal: (error: unknown) => void = () => undefined,
     heldBytes: () => number = () => 0,
+    admitsPage: (bytes: number) => boolean = () => true,
   ) {
+    this.#admitsPage = admitsPage;
     this.#onInternal = onInternal;
     this.#clock = clock;
     this.#machine = machine;
@@ -184,6 +198,8 @@ export class Watches {
       output,
       run: (isWanted) => this.#notifyNow(group, waiter, isWanted),
       isQueued: false,
+      flow: 'running',
+      shortages: 0,
       isOver: false,
       cancel: () => undefined,
     };
@@ -194,10 +210,22 @@ export class Watches {
     const deliveredUpTo = (): number | null => this.#deliveredUpTo(waiter);
     return {
       end: () => this.#end(group, waiter, answerOf(waiter.since - 1, false)),
+      setPaused: (isPaused) => this.#setPaused(waiter, isPaused),
       get told() {
         return deliveredUpTo();
       },
     };
+  }
+
+  #setPaused(waiter: Waiter, isPaused: boolean): void {
+    const { flow } = waiter;
+    // A repeated pause tells that the reader is still making progress, so the time of its hold starts again.
+    if (isPaused && flow === 'postponed') this.#holdIfQueued(waiter);
+    if (isPaused === (flow !== 'running')) return;
+    waiter.flow = isPaused ? 'paused' : 'running';
+    if (flow !== 'postponed') return;
+    waiter.isQueued = false;
+    this.#notify(waiter);
   }
 
   #deliveredUpTo({ isQueued, isOver, since }: Waiter): number | null {
@@ -393,6 +421,10 @@ export class Watches {
   }
 
   #notifyNow(group: Group, waiter: Waiter, isWanted: boolean): void {
+    if (waiter.flow !== 'running' && isWanted) {
+      waiter.flow = 'postponed';
+      return;
+    }
     waiter.isQueued = false;
     this.#holds.delete(waiter);
     if (!isWanted || waiter.isOver) return;
@@ -407,7 +439,14 @@ export class Watches {
     const isMeasured = page === undefined && waiter.output?.budget.isContended === true;
     try {
       if (isMeasured && this.#waitsForMemory(waiter, measureChanges(store, group.request, since))) return;
-      page ??= this.#read(group, since);
+      page ??= this.#read(group, since, ASSURED_ANSWER_BYTES);
+      if (page === null && !this.#admitsPage(measureChanges(store, group.request, since)))
+        return this.#retryLater(group, waiter);
+      page ??= this.#read(
+        group,
+        since,
+        Math.max(MAX_REVISION_BYTES, group.request.maxRevisionBytes?.() ?? 0),
+      );
     } catch (error) {
       this.#onInternal(error);
       return this.#end(group, waiter, { ok: false, refusal: INTERNAL });
@@ -415,6 +454,7 @@ export class Watches {
     if (page === null) return this.#end(group, waiter, tooLarge(since));
     if (!isMeasured && this.#waitsForMemory(waiter, page.bytes)) return;
     waiter.since = page.through + 1;
+    waiter.shortages = 0;
     // The page is empty if only filtered changes occurred.
     if (!page.isEmpty && !waiter.stays) return this.#end(group, waiter, page.reply);
     if (!page.isEmpty) waiter.onChanges(page.reply, true);
@@ -423,12 +463,23 @@ export class Watches {
     if (page.through < revision) this.#notify(waiter);
   }
 
-  #read(group: Group, since: number): WatchPage | null {
+  /** Other watches may be holding the memory, so a watch gives up on a large revision only after a while. */
+  #retryLater(group: Group, waiter: Waiter): void {
+    if (++waiter.shortages > MAX_SHORTAGES)
+      return this.#end(group, waiter, tooLarge(waiter.since, ASSURED_ANSWER_BYTES));
+    waiter.isQueued = true;
+    this.#holdIfQueued(waiter);
+    waiter.cancel();
+    waiter.cancel = this.#clock.schedule(SHORTAGE_MS, () => {
+      this.#expect(group, waiter);
+      waiter.whenWritable(waiter.run);
+    });
+  }
+
+  /** Null if the changes of the revision `since` have more than `maxBytes`. */
+  #read(group: Group, since: number, maxBytes: number): WatchPage | null {
     const { store, revision } = this.#machine;
-    const { request } = group;
-    let changes = readChanges(store, request, since);
-    if (changes === null && request.maxRevisionBytes !== undefined)
-      changes = readChanges(store, request, since, request.maxRevisionBytes());
+    const changes = readChanges(store, group.request, since, maxBytes);
     if (changes === null) return null;
     const { isEmpty, through } = changes;
     const result = owned(changes.result);
@@ -459,8 +510,8 @@ function historyLost(since: number, store: number): Reply {
  * The refusal of a revision that is too large to send. It is reported as `compacted`, because the remedy is the same:
  * the client reads the keys again.
  */
-function tooLarge(revision: number): Reply {
-  const message = `the changes of revision ${revision} have more than ${MAX_REVISION_BYTES} bytes`;
+function tooLarge(revision: number, limit = MAX_REVISION_BYTES): Reply {
+  const message = `the changes of revision ${revision} have more than ${limit} bytes`;
   const why: LimitRefusal = { ...refusal('compacted', message), since: revision + 1, limit: 'revision' };
   return { ok: false, refusal: why };
 }

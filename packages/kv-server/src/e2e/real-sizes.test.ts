@@ -1,0 +1,56 @@
+import { connect } from '@seaworthy/client';
+import { until } from '@seaworthy/test-support';
+import { expect, it, onTestFinished, vi } from 'vitest';
+
+import { startAlone } from '../testing/server-cluster.ts';
+
+async function setUp() {
+  const server = await startAlone({ memoryBytes: 64 * 2 ** 30 });
+  onTestFinished(() => server.end());
+  const post = (path: string, body: object): Promise<Response> =>
+    fetch(`${server.clientUrl}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
+  return { server, post };
+}
+
+it('a native watch reserves memory for its key until it ends', async () => {
+  const { server } = await setUp();
+  const kv = await connect({ endpoints: server.clientUrl });
+  onTestFinished(() => kv.close());
+  const release = vi.fn();
+  vi.spyOn(server.service.memoryGuard, 'reserveWatchKeys').mockImplementation((bytes) =>
+    bytes > 60_000 ? release : () => undefined,
+  );
+  const key = 'k'.repeat(60_000);
+  const events = (await kv.watch({ key }).ready())[Symbol.asyncIterator]();
+  await Promise.all([events.next(), kv.put(key, 'v')]);
+  expect(release).not.toHaveBeenCalled();
+  await events.return();
+  await until('the memory to be released', () => release.mock.calls.length > 0);
+});
+
+it("a transaction of etcd's JSON holds request memory for its decoded size", async () => {
+  const { server, post } = await setUp();
+  const hold = vi.spyOn(server.service.memory, 'hold');
+  const compare = Array.from({ length: 128 }, () => ({ key: 'aw==' }));
+  expect((await post('kv/txn', { compare })).status).toBe(200);
+  expect(hold.mock.lastCall?.[0]).toBeGreaterThan(40_000);
+});
+
+it("a list of etcd's JSON gives its memory back once it has been sent", async () => {
+  const { server, post } = await setUp();
+  const value = Buffer.alloc(600_000).toString('base64');
+  for (const key of ['AQ==', 'Ag==', 'Aw==']) await post('kv/put', { key, value });
+  const all = { key: 'AA==', range_end: 'AA==' };
+  expect(await (await post('kv/range', all)).json()).toMatchObject({ kvs: { length: 3 } });
+  await until('the memory to be released', () => server.service.memoryGuard.lists.heldBytes === 0);
+
+  // The gateway writes a long line of a stream in pieces.
+  const watch = await post('watch', { create_request: { ...all, start_revision: 5, prev_kv: true } });
+  await post('kv/deleterange', all);
+  let text = '';
+  for await (const chunk of watch.body as AsyncIterable<Uint8Array>) {
+    text += Buffer.from(chunk).toString();
+    if (text.split('\n').length > 2) break;
+  }
+  expect(JSON.parse(text.split('\n')[1] as string)).toMatchObject({ result: { events: { length: 3 } } });
+});
