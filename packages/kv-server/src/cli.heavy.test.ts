@@ -69,6 +69,12 @@ async function put(url: string, key: string, value: string): Promise<number> {
   return response.status;
 }
 
+async function post(url: string, body: object): Promise<void> {
+  const headers = { 'content-type': 'application/json' };
+  const response = await fetchWhenAvailable(url, { method: 'POST', headers, body: JSON.stringify(body) });
+  expect(response.status, await response.text()).toBe(200);
+}
+
 async function get(url: string, key: string): Promise<unknown> {
   const response = await fetchWhenAvailable(`${url}/v1/kv/${key}`);
   return ((await response.json()) as { value?: unknown }).value;
@@ -357,6 +363,10 @@ describe('up', () => {
     await larger.printed(/n4 follower/);
     expect(larger.stdout).toMatch(/(?:n[123] runs: .*){3}In a browser: .*n4 is joining/s);
     expect(await get(url, 'a')).toBe('1');
+    // Access control needs the secret that `up` gives its nodes.
+    await post(`${url}/v1/users`, { name: 'admin', roles: ['root'], password: 'a long password' });
+    await post(`${url}/v1/access`, { enabled: true });
+    expect(await put(url, 'a', '2')).toBe(401);
     expect(await larger.stop('SIGINT')).toBe(0);
   });
 
