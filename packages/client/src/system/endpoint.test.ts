@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { parseEndpoint, parseEndpoints, socketUrl, statusUrl } from './endpoint.ts';
+import { parseEndpoint, parseEndpoints, parsePeerAddress, socketUrl, statusUrl } from './endpoint.ts';
 
 describe('an endpoint', () => {
   it.each([
@@ -55,4 +55,11 @@ describe('a list of endpoints', () => {
       expect.objectContaining({ code: 'invalid_argument' }) as Error,
     );
   });
+});
+
+it.each([
+  () => parseEndpoint('http://host:7400?token=hidden'),
+  () => parsePeerAddress('ws://user:hidden@host:7500'),
+])('an error does not quote an address that may hold a secret', (parse) => {
+  expect(parse).toThrow(/^expected (?!.*hidden)/);
 });

@@ -16,15 +16,11 @@ export function parseEndpoint(text: string, scheme: Scheme = 'http'): Endpoint {
   const match = FORM.exec(text.trim());
   const port = Number(match?.[3]);
   if (match === null || port < 1 || port > 65_535) {
-    throw invalidArgument(
-      `expected an endpoint as host:port or http://host:port, got ${JSON.stringify(text)}`,
-    );
+    throw invalidArgument(`expected an endpoint as host:port or http://host:port, got ${quoted(text)}`);
   }
   const endpoint = `${match[1] ?? scheme}://${match[2]}:${port}`.toLowerCase();
   if (!URL.canParse(endpoint)) {
-    throw invalidArgument(
-      `expected an endpoint as host:port or http://host:port, got ${JSON.stringify(text)}`,
-    );
+    throw invalidArgument(`expected an endpoint as host:port or http://host:port, got ${quoted(text)}`);
   }
   if (scheme === 'https' && schemeOf(endpoint) === 'http')
     throw invalidArgument(
@@ -43,7 +39,7 @@ export function parsePeerAddress(text: unknown): string {
   const port = Number(match?.[3]);
   if (match === null || match[1] !== undefined || port < 1 || port > 65_535) {
     throw invalidArgument(
-      `expected the address where other nodes reach the new one as host:port, got ${JSON.stringify(text)}`,
+      `expected the address where other nodes reach the new one as host:port, got ${quoted(text)}`,
     );
   }
   return `${match[2]}:${port}`;
@@ -87,4 +83,11 @@ export function isDowngrade(url: string, endpoints: readonly Endpoint[]): boolea
 /** The scheme that the endpoints of one client share. */
 export function schemeOfAll(endpoints: readonly Endpoint[]): Scheme {
   return endpoints.some((endpoint) => schemeOf(endpoint) === 'https') ? 'https' : 'http';
+}
+
+/** Errors end up in logs, so they do not quote an address that may hold a password or a token. */
+function quoted(text: unknown): string {
+  return typeof text === 'string' && /[@?#]/.test(text)
+    ? 'a URL with a user, a query or a fragment'
+    : JSON.stringify(text);
 }
