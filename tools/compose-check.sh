@@ -57,9 +57,9 @@ for node in n1 n2 n3; do
 done
 echo 'every container was killed once; nothing was lost'
 
-echo 'a long password' | seaworthy user set admin --role root
-seaworthy access on
-[ "$(SEAWORTHY_PASSWORD='a long password' seaworthy --user admin get greeting)" = hello ]
+echo 'a long password' | seaworthy --timeout 60s user set admin --role root
+seaworthy --timeout 60s access on
+[ "$(SEAWORTHY_PASSWORD='a long password' seaworthy --timeout 60s --user admin get greeting)" = hello ]
 echo 'access control was turned on'
 
 # The backup's file is private, and its user is not that of the image.
