@@ -46,6 +46,7 @@ import {
 } from './heap.ts';
 import { LimitMonitor } from './limit-monitor.ts';
 import { createLogger, logEvent } from './logger.ts';
+import { assertHostNotRenamed } from './renamed-host.ts';
 import { finishRetirement, retireData } from './retire-data.ts';
 import { startOrRestore } from './start-or-restore.ts';
 import { StatefulSet } from './stateful-set.ts';
@@ -101,6 +102,8 @@ class Daemon {
   readonly #headroom: Headroom;
   readonly #limitMonitor: LimitMonitor;
   readonly #pressureChecks: PressureChecks;
+  /** Whether the data directory is the default one of a node that is named after its host. */
+  readonly #followsHostName: boolean;
   #server: KvServer | null = null;
   #end: (exitCode: number) => void = () => undefined;
   #stopping = false;
@@ -108,6 +111,7 @@ class Daemon {
 
   constructor({ configuration, effective, warnings }: ConfigurationResult & { readonly ok: true }) {
     this.#configuration = configuration;
+    this.#followsHostName = effective['data-dir']?.from === 'default' && configuration.nodeId === hostname();
     this.#logger = createLogger(configuration, systemClock);
     for (const warning of warnings) this.#logger.warn(warning);
     const headroom = new Headroom(systemClock, configuration.memoryBytes);
@@ -236,6 +240,7 @@ class Daemon {
   /** Finishes the work that an earlier run, or `recover`, has left for this start. */
   async #prepareDirectory(): Promise<void> {
     const { dataDirectory } = this.#configuration;
+    if (this.#followsHostName) await assertHostNotRenamed(this.#configuration);
     await assertServerDirectory(dataDirectory);
     await finishRetirement(dataDirectory);
     const report = await recoverIfRequested(dataDirectory);
