@@ -11,7 +11,8 @@ commonLabels: {}
 replicas: 3
 
 # Lets the nodes read their StatefulSet, with a Role for that alone, and keep the members in step with `replicas`.
-# Without it, run `seaworthy member remove` for each node before you lower `replicas`.
+# Without it, run `seaworthy member remove` for each node before you lower `replicas`, and restart the
+# first pod after you raise `replicas` from 1.
 followReplicas: true
 
 image:

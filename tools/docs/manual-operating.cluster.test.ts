@@ -138,6 +138,17 @@ it.concurrent('the commands in the manual start a cluster and change its members
   expect(await run('seaworthy member remove')).toContain('removed n2');
 });
 
+it.concurrent('the commands in the manual grow a single node', async (context) => {
+  const site = await Site.open(context);
+  const alone = site.serve(1, 'seaworthy-server --node-id n1 …');
+  await site.ready(1);
+  await alone.stop();
+  const [block = ''] = ManualPage.read(MEMBERS).section('Grow a single node').blocks('sh');
+  for (const [at, line] of block.trim().split('\n').entries()) site.serve(at + 1, line.replace(/ +#.*/, ''));
+  await site.ready(2);
+  expect(await site.run('seaworthy member list')).toMatch(/^n2\S* +voter/m);
+});
+
 it.concurrent('the commands in the manual take, verify and restore a backup', async (context) => {
   const site = await Site.open(context);
   const run = (start: string): Promise<string> =>

@@ -121,7 +121,7 @@ describe('the combined package that npm builds when the repository is installed 
         /"level"/,
       );
     await server.run('certs certs n1=127.0.0.1 n2=127.0.0.1 n3=127.0.0.1 --client admin');
-    const stopFirst = await start('n1', clients, peers, `--cluster n1=127.0.0.1:${peers}`);
+    const stopAlone = await start('n1', clients, peers, `--cluster n1=127.0.0.1:${peers}`);
 
     for (const line of ['put a 1', 'get a', 'append a 2', 'cas a 12 3', 'incr a', 'list', 'put b 1', 'del b'])
       await ask(line);
@@ -166,6 +166,9 @@ describe('the combined package that npm builds when the repository is installed 
     for (const line of ['access on', 'access status', 'access off', 'backup backup', 'backup verify backup'])
       await ask(line);
 
+    await stopAlone();
+    const list = `n1=127.0.0.1:${peers},n2=127.0.0.1:${second}`;
+    const stopFirst = await start('n1', clients, peers, `--cluster ${list}`);
     const stopSecond = await start('n2', await freePort(), second, '--wait-to-be-added');
     const stopThird = await start('n3', await freePort(), third, '--wait-to-be-added');
     await ask(`member add 127.0.0.1:${second} --learner`);

@@ -75,7 +75,7 @@ describe('a node whose disk was emptied', () => {
     // If the machine is so slow that no peer connects in time, the node first forms a cluster of its own. It exits when
     // the leader then reports it as a member of the existing cluster.
     expect(await n2.refusal()).toMatch(
-      /was started without other members, but n.* have it as a member.*--cluster|of a separate cluster, but n.* leads another cluster/,
+      /was started without other members, but n.* have it as a member.*--cluster|of a separate cluster, but n.* of another cluster/,
     );
     await n2.empty();
     n2.start(...list);
@@ -93,7 +93,7 @@ describe('a node whose disk was emptied', () => {
     await new Writer(n2).write();
     await startAll([n1, n3], ...list);
     expect(await n2.refusal()).toMatch(
-      /contains n2 of a separate cluster, but n\S+ leads another cluster that has n2\S* as a member.*exist only in this directory/,
+      /contains n2 of a separate cluster, but n\S+ of another cluster has n2\S* as a member.*exist only in this directory/,
     );
     await writer.write();
     await n2.empty();

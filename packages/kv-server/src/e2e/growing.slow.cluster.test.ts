@@ -8,6 +8,7 @@ import {
   ProcessCluster,
   startAll,
   untilVoters,
+  type Machine,
 } from '../testing/process-cluster.ts';
 
 let processCluster: ProcessCluster;
@@ -18,8 +19,15 @@ beforeAll(async () => {
 afterEach(() => processCluster.clear());
 afterAll(() => processCluster.close());
 
+/** Forms a cluster of one, and restarts its node with a list that lets it admit members. */
+async function startFirst(first: Machine, next: Machine): Promise<void> {
+  await first.start().ready();
+  await first.stop();
+  first.start(...cluster(first, next));
+}
+
 describe('a growing cluster', () => {
-  it('refuses to grow from one node to three through a longer --cluster list, and suggests --join', async () => {
+  it('grows from one node to three once the first node lists the others, and they have --join', async () => {
     const nodes = await processCluster.machines('n1', 'n2', 'n3');
     const [n1, n2, n3] = nodes;
     const list = cluster(...nodes);
@@ -30,16 +38,11 @@ describe('a growing cluster', () => {
     await startAll([n2, n3], ...list);
     for (const node of [n2, n3]) expect(await node.refusal()).toContain(`--join ${n1.peers}`);
     await writer.write();
-    // Restart all three nodes with the longer list.
-    await n1.stop();
-    await startAll(nodes, ...list);
-    const refusal = await n1.refusal();
-    expect(refusal).toMatch(/contains n1 of a cluster with the members n1,.* cannot add n2, n3/);
-    expect(refusal).toContain(`--join ${n1.peers}`);
-    for (const node of [n2, n3]) await node.kill();
     // Follow the advice in the error message.
-    n1.start();
     await startAll([n2, n3], '--join', n1.peers);
+    expect(await n2.says(/n1 admits no member/)).toContain(`--cluster n1=${n1.peers},n2=${n2.peers}`);
+    await n1.stop();
+    n1.start(...list);
     await untilVoters(n1, 'n1', 'n2', 'n3');
     await writer.write();
     await writer.confirm(...nodes);
@@ -52,7 +55,7 @@ describe('a growing cluster', () => {
 
   it('admits nodes that are started after they were added as members', async () => {
     const [n1, n2, n3, n4] = await processCluster.machines('n1', 'n2', 'n3', 'n4');
-    n1.start();
+    await startFirst(n1, n2);
     const writer = new Writer(n1);
     await writer.write();
     const add = (address: string, role: 'voter' | 'learner') =>
@@ -87,7 +90,7 @@ describe('a growing cluster', () => {
 
   it('explains why a node at a given address cannot be added, and keeps its members unchanged', async () => {
     const [n1, n2, other] = await processCluster.machines('n1', 'n2', 'n9');
-    n1.start();
+    await startFirst(n1, n2);
     const writer = new Writer(n1);
     await writer.write();
     const add = (address: string) => change(n1, 'POST', '/v1/members', { address });
@@ -131,7 +134,7 @@ describe('a growing cluster', () => {
 
   it('keeps working if a new node is killed while it catches up, even if that node never returns', async () => {
     const [n1, n2, n3] = await processCluster.machines('n1', 'n2', 'n3');
-    n1.start();
+    await startFirst(n1, n2);
     const writer = new Writer(n1);
     await writer.write();
     writer.startLoad();

@@ -55,15 +55,12 @@ describe('mistakes in starting nodes', () => {
     const writers = nodes.map((node) => new Writer(node)) as [Writer, Writer];
     await startReady(nodes);
     for (const writer of writers) await writer.write();
-    for (const node of nodes) {
+    for (const [node, other] of [nodes, [n2, n1]] as const) {
       await node.stop();
       node.start(...cluster(...nodes));
-      expect(await node.refusal()).toMatch(
-        /cannot add n[12]\. To add new nodes, .*--join .* start with an empty one/,
-      );
+      expect(await node.refusal()).toContain(`of a different cluster than ${other.name}`);
+      if (node === n1) await n1.start().ready();
     }
-    n1.start();
-    await n1.ready();
     n2.start('--join', n1.peers);
     expect(await n2.refusal()).toMatch(/contains n2 of a different cluster than n1/);
     n2.start();

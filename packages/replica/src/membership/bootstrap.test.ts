@@ -103,6 +103,41 @@ const withData = (name: string, removed: boolean): object => ({
 });
 
 describe('nodes without data', () => {
+  it('form no cluster if a member that their list does not name has claimed one of them', async () => {
+    const here = new FakeNetwork();
+    const asked: string[] = [];
+    here.others.set('d', (request) => {
+      asked.push(request.ask);
+      const members = { index: 9, addresses: { a: 'a:1', d: 'd:1', e: 'e:1' } };
+      return request.ask === 'who'
+        ? { ...withData('d', false), members }
+        : encodeRefusal('no_leader', 'none');
+    });
+    here.begin('a', list('a', 'b'));
+    await here.pass();
+    here.bootstraps.get('a:1')?.onClaim('d:1');
+    here.begin('b', list('a', 'b'));
+    await here.pass();
+    expect(here.identities.size).toBe(0);
+    expect(asked).toContain('change');
+  });
+
+  it('with --expect 1 neither form a cluster with others nor join one', async () => {
+    const here = new FakeNetwork();
+    const expectOne = (...found: string[]): BootstrapMode => ({
+      kind: 'expected',
+      count: 1,
+      find: () => Promise.resolve(found),
+    });
+    here.others.set('d', () => withData('d', false));
+    here.begin('a', expectOne('a:1', 'b:1'));
+    here.begin('b', expectOne('a:1', 'b:1'));
+    here.begin('c', expectOne('c:1', 'd:1'));
+    await here.pass();
+    const refusal = { code: 'contradiction', message: expect.stringContaining('Raise --expect') as string };
+    expect(Object.fromEntries(here.errors)).toMatchObject({ a: refusal, b: refusal, c: refusal });
+  });
+
   it('form one cluster once all listed nodes are running', async () => {
     const here = new FakeNetwork();
     here.begin('b', list('a', 'b', 'c'));
@@ -271,7 +306,7 @@ describe('nodes without data that find each other through one DNS name', () => {
     );
     await here.pass();
     expect(here.identities.size).toBe(0);
-    expect(here.said.join()).toContain('2 nodes there, 1 node here');
+    expect(here.said.join()).toContain('1 node there, 2 nodes here');
   });
 });
 

@@ -2,6 +2,7 @@ import type { Clock, Random } from '@seaworthy/core';
 
 import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
+import { expectsTooFew, formsAlone } from './lone-flags.ts';
 import { randomId, isNamed, roleOfUnstarted } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
 import { whoIsMissing } from './orchestration/orchestrator.ts';
@@ -94,6 +95,8 @@ export class Bootstrap {
   #sees: Readonly<Record<string, string>>;
   /** The most recent member of an existing cluster that answered this node. */
   #metMember: Responder | null = null;
+  /** The address of a member that has claimed this node for its cluster, for as long as it answers as a member. */
+  #claimant: string | null = null;
   #waitReason = '';
   #stopped = false;
   #pauseMs = PAUSE_MS;
@@ -126,6 +129,15 @@ export class Bootstrap {
     this.#wake();
   }
 
+  /**
+   * Notes that the cluster of the node at `address` counts this node as a member. The other nodes that the flags name
+   * may all have been replaced, so this may be the only sign of that cluster.
+   */
+  onClaim(address: string): void {
+    const mode = this.#mode;
+    if ((mode.kind === 'listed' || mode.kind === 'expected') && !formsAlone(mode)) this.#claimant = address;
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#wake();
@@ -155,13 +167,17 @@ export class Bootstrap {
     const met = answers.filter((answer): answer is Responder => 'who' in answer);
     const silent = answers.filter((answer): answer is Unreachable => 'why' in answer);
     const others = met.filter(({ who }) => who.life !== this.#options.directoryId);
-    const settled = this.#settledAmong(others);
+    const named = this.#settledAmong(others);
+    const settled =
+      named.length > 0 || this.#claimant === null ? named : await this.#askClaimant(this.#claimant);
     this.#metMember = settled[0] ?? this.#metMember;
     const doubt = this.#whyDataMayExist(others, silent);
     // The founder that decides may get different addresses from DNS than this node does. A node that suspects existing
     // data therefore reports that it sees no peers, which keeps the deciding founder from forming a cluster with it.
     this.#sees = directoryIdsOf(this.#options, doubt === null ? others : []);
     this.#pauseMs = others.length > 0 && silent.length === 0 ? SHORT_PAUSE_MS : PAUSE_MS;
+    if (formsAlone(this.#options.mode) && others.length > 0)
+      throw expectsTooFew(others.map(({ who }) => who.name));
     if (settled.length > 0) return await this.#enter(settled, others);
     if (doubt !== null) return this.#wait(doubt);
     switch (this.#mode.kind) {
@@ -190,6 +206,13 @@ export class Bootstrap {
     if (this.#mode.kind !== 'expected' || this.#mode.wanted === undefined) return settled;
     const lost = new Set(settled.map(({ who }) => who.place?.succeeds?.identity));
     return settled.filter(({ who }) => !lost.has(who.place?.identity));
+  }
+
+  async #askClaimant(address: string): Promise<readonly Responder[]> {
+    const answer = await this.#requestInfo(address);
+    if ('who' in answer && answer.who.place?.removed === false) return [answer];
+    this.#claimant = null;
+    return [];
   }
 
   /**

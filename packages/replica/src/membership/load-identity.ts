@@ -3,18 +3,19 @@ import type { NodeId } from '@seaworthy/core';
 import { discover } from './discover.ts';
 import { MembershipError } from './errors.ts';
 import { adoptLegacyData, holdsLegacyData, type AdoptOptions } from './legacy-data.ts';
+import { checkLoneFlags } from './lone-flags.ts';
 import { nameOf } from './member-id.ts';
-import { membersOf } from './member-reconciler.ts';
 import { isHalfRecovered, type MemberIdentity } from './member-record.ts';
 import { allPeerAddresses } from './peer-addresses.ts';
 import {
-  checkJoinTarget,
   checkList,
   checkListedNodes,
+  checkNamedNodes,
+  checkRivals,
   checkStaleData,
   type StaleDataCheckOptions,
 } from './stale-data-check.ts';
-import type { StoredState } from './stored-state.ts';
+import { storedMembers, type StoredState } from './stored-state.ts';
 
 type LoadOptions = AdoptOptions & Pick<StaleDataCheckOptions, 'send' | 'endOfLog'>;
 
@@ -41,33 +42,44 @@ export async function loadIdentity(
       'contradiction',
       `a recovery of this directory was interrupted. ${options.remedies.completeRecovery}`,
     );
-  if (options.listAddsMembers) {
-    await checkListedNodes(options, memberIdentity, stored.configuration);
-    await checkWithPeers(options, memberIdentity, stored);
-    return memberIdentity;
-  }
-  checkList(memberIdentity, stored.configuration, options.listed, options.address());
+  if (options.listAddsMembers) await checkListedNodes(options, memberIdentity, stored.configuration);
+  else checkList(memberIdentity, stored.configuration, options.listed, options.address());
   await checkWithPeers(options, memberIdentity, stored);
+  checkLoneFlags(options, memberIdentity, stored.configuration);
+  return memberIdentity;
+}
+
+/**
+ * The part of the check of the list that needs this node to answer `who`. A list that has passed is remembered, so
+ * that it is never refused later.
+ */
+export async function acceptList(
+  options: LoadOptions,
+  memberIdentity: MemberIdentity,
+  { configuration }: StoredState,
+): Promise<void> {
+  await checkRivals(options, memberIdentity, configuration);
+  if (options.listAddsMembers) return;
   const names = new Set([...memberIdentity.names, ...options.listed.keys()]);
-  if (names.size > memberIdentity.names.length) await record.amend({ names: [...names] });
-  return record.memberIdentity;
+  if (names.size > memberIdentity.names.length) await options.record.amend({ names: [...names] });
 }
 
 /** Runs before any peer learns of this incarnation, so that refusing to start does no harm. */
 async function checkWithPeers(
   options: LoadOptions,
-  { id, identity, addresses, founders }: MemberIdentity,
+  memberIdentity: MemberIdentity,
   { configuration, logState }: StoredState,
 ): Promise<void> {
   const { listed, mode, remedies, record, send, endOfLog } = options;
-  const members = configuration === null ? Object.keys(founders) : membersOf(configuration);
+  const { id, identity, addresses } = memberIdentity;
+  const members = storedMembers(memberIdentity, configuration);
   const whereIs = (member: string): readonly string[] => {
     const known = [listed.get(nameOf(member)), configuration?.addresses[member as NodeId], addresses[member]];
     return known.filter((address) => address !== undefined);
   };
   const ofMembers = members.filter((member) => member !== id).flatMap(whereIs);
   const discovered = await discover(options);
-  if (mode.kind === 'joining') await checkJoinTarget({ id, identity, send, remedies }, mode.addresses);
+  if (mode.kind === 'joining') await checkNamedNodes(options, memberIdentity, configuration, mode.addresses);
   await checkStaleData({
     id,
     identity,

@@ -23,6 +23,7 @@ it('promoting a voter whose disk was emptied does not remove the learner that is
   const received: MembershipChange[] = [];
   const changeMembership = (changes: MembershipChange[]) => Promise.resolve(received.push(...changes));
   const changes = new MemberChanges({
+    mode: { kind: 'invited' },
     clock,
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership },
@@ -42,6 +43,7 @@ it('a delayed promotion does not bring back a member that was removed meanwhile'
     peers: [{ id: 'n2', recentlyActive: true }],
   };
   const changes = new MemberChanges({
+    mode: { kind: 'invited' },
     clock,
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
@@ -63,6 +65,7 @@ it('the leader does not admit a node if another node of that name was admitted m
   const newcomer = { name: nodeId('n2'), life: randomId(new SeededRandom(1)), address: 'n2:1' };
   const who = { ...newcomer, release: '1', place: null, party: null, sees: {}, members: null, leader: null };
   const changes = new MemberChanges({
+    mode: { kind: 'invited' },
     clock,
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
@@ -83,6 +86,7 @@ it('the leader does not promote a learner if a node of another cluster answers u
   const place = { id: 'n2', identity: 'other', founders: {}, removed: false };
   const who = { name: 'n2', life: randomId(new SeededRandom(1)), address: 'n2:1', release: '1', place };
   const changes = new MemberChanges({
+    mode: { kind: 'invited' },
     clock: new VirtualClock(),
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },
@@ -102,6 +106,7 @@ it('the leader refuses the second of two removals that together would leave no m
     peers: ['n3', 'n4'].map((id) => ({ id, recentlyActive: true })),
   };
   const changes = new MemberChanges({
+    mode: { kind: 'invited' },
     clock,
     timeouts: peerTimeoutsFor(),
     node: { id: status.id, status: () => status, changeMembership: () => expect.unreachable() },

@@ -10,8 +10,9 @@ import {
 
 import { pause } from '../util/pause.ts';
 import type { Remedies } from '../util/remedies.ts';
-import { MembershipError } from './errors.ts';
-import { isNamed, laterId, nameOf, roleOfUnstarted, startedId, unstartedId } from './member-id.ts';
+import { MembershipError, type ChangeRefusal } from './errors.ts';
+import { whyAdmitsNobody, type ListEntry } from './lone-flags.ts';
+import { isNamed, laterId, nameOf, roleOfUnstarted, started, startedId, unstartedId } from './member-id.ts';
 import { findMember, listMembers, type MemberList, type MemberStatus } from './member-list.ts';
 import type { MemberIdentity } from './member-record.ts';
 import {
@@ -25,8 +26,9 @@ import {
 import type { PeerTimeouts } from './peer-timeouts.ts';
 import type { MemberFacts } from './peers.ts';
 import { assertDispensable, refusalFor } from './refusals.ts';
+import type { MembershipOptions } from './types.ts';
 
-export interface MemberChangesOptions {
+export interface MemberChangesOptions extends Pick<MembershipOptions, 'name' | 'mode'> {
   readonly clusterId: string;
   readonly node: Pick<
     RaftNode<unknown>,
@@ -128,6 +130,8 @@ export class MemberChanges {
         `${name} advertises the peer address ${address}, but ${who.name} answers there; correct ${this.#options.remedies.advertisedAddress}`,
       );
     this.#assertLargeEnough(who);
+    // With this code the node keeps asking, so it joins as soon as the leader's flags have been corrected.
+    await this.#assertMayGrow('change_in_progress', [name, address]);
     // The member to replace may have left since the invitation.
     const wanted = replaces === null ? null : findMember(this.#members(), replaces);
     const unstarted = this.#unstartedAt(address, wanted);
@@ -171,6 +175,12 @@ export class MemberChanges {
       names: [...new Set([...this.#options.memberIdentity().names, name])],
       replaces: role === 'voter' ? replaced : null,
     };
+  }
+
+  async #assertMayGrow(code: ChangeRefusal, newcomer: ListEntry): Promise<void> {
+    const members = started(this.#members()).map((id) => [nameOf(id), this.#whereIs(id)] as const);
+    const why = await whyAdmitsNobody(this.#options, members, newcomer);
+    if (why !== null) throw new MembershipError(code, why);
   }
 
   #assertLargeEnough({ name, stateMemory }: PeerInfo): void {
@@ -227,6 +237,7 @@ export class MemberChanges {
       if (mayCome && error instanceof MembershipError && error.code === 'node_unreachable') return null;
       throw error;
     });
+    await this.#assertMayGrow('not_joinable', [who?.name ?? null, address]);
     if (who === null) return await this.#expect(address, role);
     const { identity } = this.#options.memberIdentity();
     if (who.place !== null)
@@ -463,8 +474,7 @@ export class MemberChanges {
   }
 
   #addresses(): Record<string, string> {
-    const started = this.#members().filter((id) => roleOfUnstarted(id) === null);
-    const known = started.map((id) => [id, this.#options.addressOf(id)] as const);
+    const known = started(this.#members()).map((id) => [id, this.#options.addressOf(id)] as const);
     return Object.fromEntries(known.filter((entry): entry is [NodeId, string] => entry[1] !== null));
   }
 

@@ -34,6 +34,11 @@ export function roleOfUnstarted(id: string): 'voter' | 'learner' | null {
   return (UNSTARTED.exec(id)?.[1] as 'voter' | 'learner' | undefined) ?? null;
 }
 
+/** Leaves out the unstarted members, which hold no data and have no vote. */
+export function started<Id extends string>(members: readonly Id[]): readonly Id[] {
+  return members.filter((id) => roleOfUnstarted(id) === null);
+}
+
 /** The id that the node called `name` gets when it takes the place of the member `unstarted`. */
 export function startedId(name: string, unstarted: NodeId): NodeId {
   return nodeId(`${name.slice(0, MAX_STEM)}..${uniquePart(unstarted)}`);

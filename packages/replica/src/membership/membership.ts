@@ -10,8 +10,10 @@
 // which committed entries each voter is known to have stored. The member record, a file beside the log, keeps these ids
 // and marks, and the last incarnation seen of each peer.
 //
-// The guards maintain four invariants:
+// The guards maintain six invariants:
 // - A cluster is formed only after every founder has been seen without data.
+// - A cluster does not grow while a node could form it again alone, because its flags name no peer (lone-flags.ts).
+// - A member never stops for a cluster that a wiped peer has formed (precedence.ts).
 // - A node that has lost its directory never votes under its old member id. It joins again as a new member.
 // - Nodes of clusters with different identities exchange no Raft messages.
 // - A node stops as soon as it meets a peer that remembers an incarnation or a committed entry that its disk has lost.
@@ -28,7 +30,7 @@
 //   command `recover` was interrupted. It also refuses a `--cluster` list that names new nodes. legacy-data.ts adopts
 //   a directory that has a log but no member record.
 // - stale-data-check.ts asks the reachable peers before Raft runs. It refuses an old copy of the directory, a copy of a
-//   member that is still running, and a `--join` address in another cluster.
+//   member that is still running, and a `--join` address in a cluster that takes precedence.
 //
 // A node starts without data:
 // - bootstrap.ts waits for all founders and forms a cluster, or asks an existing cluster for admission. A node that is
@@ -48,7 +50,7 @@
 //   other nodes have lost committed entries and written new ones in their place, the guard stops the healthy node too,
 //   so that the last copy of those writes is not overwritten.
 // - split-brain-guard.ts lets the leader call the address of each unresponsive member. If a wiped node has formed a
-//   cluster of its own there, that node stops.
+//   cluster of its own there, that node stops. If it is still waiting, it learns where its cluster is.
 // - rival-monitor.ts watches the listed nodes that are not members. It finds the separate clusters that result from
 //   restoring one backup on every node.
 // - restart-guard.ts protects reads. It tells when a restarted member has applied all that it had applied before, so
@@ -71,8 +73,9 @@ import { discover } from './discover.ts';
 import { MembershipError, refusalCode } from './errors.ts';
 import { formatIncarnations } from './incarnation-history.ts';
 import { judgePeer } from './judge-peer.ts';
-import { loadIdentity } from './load-identity.ts';
+import { acceptList, loadIdentity } from './load-identity.ts';
 import { MemberChanges } from './member-changes.ts';
+import { isNamed } from './member-id.ts';
 import { MemberReconciler, membersOf } from './member-reconciler.ts';
 import type { MemberRecordStore } from './member-record-store.ts';
 import type { MemberIdentity } from './member-record.ts';
@@ -98,7 +101,7 @@ import {
 import { RestartGuard } from './restart-guard.ts';
 import { RollbackGuard } from './rollback-guard.ts';
 import { SplitBrainGuard, checkClaim } from './split-brain-guard.ts';
-import { checkRivals, outdated } from './stale-data-check.ts';
+import { outdated } from './stale-data-check.ts';
 import type { StoredState } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 import { UnstartedMemberMonitor } from './unstarted-member-monitor.ts';
@@ -249,24 +252,17 @@ export class Membership implements PeerHooks {
   async loadIdentity(stored: StoredState, log?: Pick<LogStore, 'read'>): Promise<MemberIdentity | null> {
     this.#logState = stored.logState;
     await this.restartGuard.load(stored.logState, log);
-    const memberIdentity = await loadIdentity(
-      {
-        ...this.#options,
-        record: this.#record,
-        send: this.#sendCheck.bind(this),
-        endOfLog: this.#endOfLog(),
-        detectPeers: () => this.#detectPeers(),
-      },
-      stored,
-    );
+    const options = {
+      ...this.#options,
+      record: this.#record,
+      send: this.#sendCheck.bind(this),
+      endOfLog: this.#endOfLog(),
+      detectPeers: () => this.#detectPeers(),
+    };
+    const memberIdentity = await loadIdentity(options, stored);
     this.#isDecided = true;
-    if (memberIdentity !== null && this.#options.listAddsMembers)
-      await checkRivals(
-        { ...this.#options, send: this.#sendCheck.bind(this) },
-        memberIdentity,
-        stored.configuration,
-      );
-    return memberIdentity;
+    if (memberIdentity !== null) await acceptList(options, memberIdentity, stored);
+    return this.#record.memberIdentity;
   }
 
   #endOfLog(): LogPosition | undefined {
@@ -344,6 +340,8 @@ export class Membership implements PeerHooks {
       factsFrom(member === node.id ? this.facts() : network.peerFacts(member));
     const changes = new MemberChanges({
       clusterId,
+      name: this.#options.name,
+      mode: this.#options.mode,
       remedies: this.#options.remedies,
       node,
       memberIdentity: () => this.#record.memberIdentity as MemberIdentity,
@@ -377,6 +375,7 @@ export class Membership implements PeerHooks {
     };
     this.#splitBrainGuard = new SplitBrainGuard({
       ...shared,
+      address,
       addressOf: (member) => network.addressOf(member),
     });
     this.#unstartedMembers = new UnstartedMemberMonitor({
@@ -503,6 +502,8 @@ export class Membership implements PeerHooks {
       this.#options.remedies,
     );
     if (mistake !== null) this.#options.onRefused(mistake);
+    if (claim.address !== undefined && isNamed(claim.id, this.#options.name))
+      this.#bootstrap?.onClaim(claim.address);
     return null;
   }
 

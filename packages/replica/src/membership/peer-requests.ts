@@ -60,10 +60,10 @@ const peerRequest = z.discriminatedUnion('ask', [
   /** The leader `by` reports which committed entries the voters have stored. */
   z.object({ ask: z.literal('marks'), by: id, identity: z.string(), marks: marksSchema }),
   /**
-   * For the split-brain guard. The leader `by` sends this to the address of the unresponsive member `id`, to tell
-   * whichever node is there that the cluster expects that member.
+   * For the split-brain guard. The member `by` sends this to the address of the unresponsive member `id`, to tell
+   * whichever node is there that the cluster expects that member. `address` is the sender's own.
    */
-  z.object({ ask: z.literal('claim'), id, by: id, identity: z.string() }),
+  z.object({ ask: z.literal('claim'), id, by: id, identity: z.string(), address: address.optional() }),
   /** Requests a node report with the events after number `since`. */
   z.object({ ask: z.literal('look'), identity, since: z.int() }),
   /** A leader invites a node that waits to be added. */

@@ -26,7 +26,12 @@ function setUp(voters = ['b'], more: Partial<MemberIdentity> = {}) {
     onRival,
     onRefused,
   });
-  const appear = (name: string, members: readonly string[], leader: string | null = name): void =>
+  const appear = (
+    name: string,
+    members: readonly string[],
+    leader: string | null = name,
+    suffix = '..00000009',
+  ): void =>
     void answers.set(`${name}:1`, {
       name,
       life: '0'.repeat(32),
@@ -35,8 +40,11 @@ function setUp(voters = ['b'], more: Partial<MemberIdentity> = {}) {
       party: null,
       sees: {},
       leader,
-      place: { id: name, identity: 'other', founders: {}, removed: false },
-      members: { index: 1, addresses: Object.fromEntries(members.map((id) => [id, null])) },
+      place: { id: name + suffix, identity: 'other', founders: {}, removed: false },
+      members: {
+        index: 1,
+        addresses: Object.fromEntries(members.map((id) => [id.includes('..') ? id : id + suffix, null])),
+      },
     });
   const reaction = async (): Promise<string> => {
     clock.advance(2_000);
@@ -75,6 +83,13 @@ it.each([
     expect(await reaction()).toBe(expected);
   },
 );
+
+it('a restored node does not stop for a single node that began without data', async () => {
+  const { monitor, appear, reaction } = setUp();
+  appear('a', ['a'], 'a', '');
+  await monitor.start();
+  expect(await reaction()).toBe('warns');
+});
 
 it('a restored node refuses to start if a rival that takes precedence is running', async () => {
   const { monitor, appear } = setUp();

@@ -2,11 +2,12 @@ import type { Configuration, RaftNode } from '@seaworthy/core';
 
 import { Poll } from '../util/poll.ts';
 import { MembershipError } from './errors.ts';
-import { nameOf, roleOfUnstarted } from './member-id.ts';
-import { membersOf } from './member-reconciler.ts';
+import { nameOf, started } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
 import type { PeerInfo } from './peer-requests.ts';
+import { givesWay } from './precedence.ts';
 import { requestInfo, type StaleDataCheckOptions } from './stale-data-check.ts';
+import { storedMembers } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 
 export interface RivalMonitorOptions
@@ -26,7 +27,7 @@ const PERIOD_MS = 2_000;
  * clusters.
  *
  * If this node is the only member of a restored or recovered cluster, it stops when the rival has more members, or when
- * the rival is a single node whose name sorts first. Any other node only warns.
+ * the rival is a single node whose name sorts first, unless `givesWay` rules that out. Any other node only warns.
  */
 export class RivalMonitor {
   readonly #options: RivalMonitorOptions;
@@ -70,10 +71,7 @@ export class RivalMonitor {
   }
 
   get #members(): readonly string[] {
-    const configuration = this.#options.configuration();
-    return started(
-      configuration === null ? Object.keys(this.#options.identity.founders) : membersOf(configuration),
-    );
+    return started(storedMembers(this.#options.identity, this.#options.configuration()));
   }
 
   /** The addresses of the listed nodes that are not members. */
@@ -125,17 +123,11 @@ export class RivalMonitor {
   }
 }
 
-/**
- * Leaves out the placeholders that a restored server keeps for the nodes that it is waiting for. Placeholders hold no
- * data and have no vote.
- */
-function started(members: readonly string[]): readonly string[] {
-  return members.filter((id) => roleOfUnstarted(id) === null);
-}
-
-function prevails({ place, members, name }: PeerInfo, own: MemberIdentity): boolean {
+function prevails(rival: PeerInfo, own: MemberIdentity): boolean {
+  const { place, members, name } = rival;
   // An operator has decided that the recovered node replaces that cluster.
   if (members === null || place?.identity === own.succeeds?.identity) return false;
+  if (!givesWay(own, [own.id], rival)) return false;
   return started(Object.keys(members.addresses)).length > 1 || name < nameOf(own.id);
 }
 

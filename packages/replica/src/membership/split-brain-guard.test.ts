@@ -19,14 +19,19 @@ describe('a leader', () => {
       { id: nodeId('c'), recentlyActive: true },
     ];
     const claims = new SplitBrainGuard({
-      node: { id: A, status: () => ({ role, peers }) as never, subscribe: () => () => undefined },
+      node: {
+        id: A,
+        status: () => ({ role, peers, configuration: { voters: [A, B, 'c'], outgoing: [] } }) as never,
+        subscribe: () => () => undefined,
+      },
       identity: () => 'x',
       clock,
+      address: () => 'a:1',
       send: async (address, request) => void received.push([address, parsePeerRequest(request)]),
       addressOf: (id: NodeId) => `${id}:1`,
     });
     clock.advance(2000);
-    expect(received).toEqual([['b:1', { ask: 'claim', id: B, by: A, identity: 'x' }]]);
+    expect(received).toEqual([['b:1', { ask: 'claim', id: B, by: A, identity: 'x', address: 'a:1' }]]);
     role = 'follower';
     clock.advance(2000);
     role = 'leader';
@@ -43,7 +48,7 @@ describe('a node that receives a claim', () => {
   it('stops only if it runs alone, in a cluster of its own', () => {
     expect(checkClaim(claim, place('y'), ['b'], remedies)).toMatchObject({
       code: 'contradiction',
-      message: expect.stringMatching(/a leads another cluster that has b as a member/) as string,
+      message: expect.stringMatching(/a of another cluster has b as a member/) as string,
     });
     expect(checkClaim(claim, place('x'), ['b'], remedies), 'the same cluster').toBeNull();
     expect(checkClaim(claim, place('y'), ['b', 'd'], remedies), 'it has others').toBeNull();

@@ -3,7 +3,7 @@ import type { Clock, NodeId, RaftNode } from '@seaworthy/core';
 import { Poll } from '../util/poll.ts';
 import type { Remedies } from '../util/remedies.ts';
 import { MembershipError } from './errors.ts';
-import { nameOf } from './member-id.ts';
+import { nameOf, started } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
 import type { PeerRequest } from './peer-requests.ts';
 
@@ -12,6 +12,8 @@ export interface SplitBrainGuardOptions {
   readonly identity: () => string;
   readonly clock: Clock;
   readonly send: (address: string, request: PeerRequest) => Promise<unknown>;
+  /** Where peers reach this node. */
+  readonly address: () => string;
   readonly addressOf: (member: NodeId) => string | null;
 }
 
@@ -37,18 +39,27 @@ export class SplitBrainGuard {
     this.#poll.stop();
   }
 
-  /** Only a leader sends claims, because it has a majority behind it. */
+  /**
+   * Only a leader sends claims, because it has a majority behind it. The exception is one of two voters: it can never
+   * lead without the other, and the other cannot have been removed without its knowledge.
+   */
   #claimSilent(): boolean {
-    const { node, identity, send, addressOf } = this.#options;
-    const { role, peers } = node.status();
-    if (role !== 'leader') return false;
-    for (const { id, recentlyActive } of peers) {
-      const address = recentlyActive ? null : addressOf(id);
+    const { node, identity, send, address: own, addressOf } = this.#options;
+    const { role, leader, peers, configuration } = node.status();
+    const { voters, outgoing } = configuration;
+    const isHalf =
+      leader === null && voters.length === 2 && outgoing.length === 0 && voters.includes(node.id);
+    const silent =
+      role === 'leader'
+        ? peers.filter((peer) => !peer.recentlyActive).map(({ id }) => id)
+        : voters.filter((id) => isHalf && id !== node.id);
+    for (const id of silent) {
+      const address = addressOf(id);
+      const claim = { ask: 'claim', id, by: node.id, identity: identity(), address: own() } as const;
       // Errors are ignored: the node may be down, or may reject the claim.
-      if (address !== null)
-        send(address, { ask: 'claim', id, by: node.id, identity: identity() }).catch(() => undefined);
+      if (address !== null) send(address, claim).catch(() => undefined);
     }
-    return peers.some((peer) => !peer.recentlyActive);
+    return silent.length > 0;
   }
 }
 
@@ -66,12 +77,12 @@ export function checkClaim(
   if (
     memberIdentity?.id !== nameOf(id) ||
     memberIdentity.identity === identity ||
-    members.join() !== memberIdentity.id
+    started(members).join() !== memberIdentity.id
   )
     return null;
   return new MembershipError(
     'contradiction',
-    `this directory contains ${memberIdentity.id} of a separate cluster, but ${by} leads another cluster that has ${id} as a member. ` +
+    `this directory contains ${memberIdentity.id} of a separate cluster, but ${by} of another cluster has ${id} as a member. ` +
       `To rejoin that cluster, move this directory away and start with an empty one and the ${remedies.cluster} list of the others. ` +
       `Writes accepted here meanwhile exist only in this directory; to read them, start it with another ${remedies.listenAddress}`,
   );

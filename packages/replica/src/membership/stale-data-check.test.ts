@@ -1,9 +1,11 @@
 import { logIndex, nodeId, term } from '@seaworthy/core';
+import { configuration } from '@seaworthy/core/internal';
 import { describe, expect, it } from 'vitest';
 
 import { SERVER_REMEDIES as remedies } from '../util/remedies.ts';
+import type { MemberIdentity } from './member-record.ts';
 import type { PeerRecord, PeerRequest } from './peer-requests.ts';
-import { checkStaleData, checkJoinTarget, type StaleDataCheckOptions } from './stale-data-check.ts';
+import { checkStaleData, checkNamedNodes, type StaleDataCheckOptions } from './stale-data-check.ts';
 
 const RANDOM_ID = '0'.repeat(32);
 const [FIRST, SECOND, OTHER] = ['00000001', '00000002', '0000000f'] as const;
@@ -102,21 +104,57 @@ describe('a member that is about to start', () => {
   });
 });
 
-describe('a member that is told to join others', () => {
-  const send = async (address: string): Promise<object> => {
-    if (address === 'b:1') return who(RANDOM_ID);
-    throw new Error('unreachable');
-  };
+describe('a member whose flags name a node of another cluster', () => {
+  const FOUNDER = ['b'];
+  const SUCCESSOR = ['b..00000001'];
+  const RESTORED = { id: nodeId('a..00000002'), replaces: nodeId('a') };
+  const recoveredFrom = (identity: string) => ({ ...RESTORED, succeeds: { identity, term: 1, index: 1 } });
 
-  it('refuses to start if those nodes belong to another cluster', async () => {
-    const id = nodeId('a');
-    await checkJoinTarget({ id, identity: 'x', send, remedies }, ['b:1', 'c:1']);
-    await checkJoinTarget({ id, identity: 'y', send, remedies }, ['c:1']);
-    await expect(
-      checkJoinTarget({ id, identity: 'y', send, remedies }, ['c:1', 'b:1']),
-    ).rejects.toMatchObject({
-      code: 'contradiction',
-      message: expect.stringMatching(/contains a of a different cluster than b at b:1/) as string,
-    });
+  async function outcomeOf(
+    more: Partial<MemberIdentity>,
+    peers: readonly string[],
+    [id = '', ...rest]: readonly string[],
+  ): Promise<string> {
+    const own = { id: nodeId('a'), identity: 'own', replaces: null, names: ['a', ...peers], ...more };
+    const addresses = Object.fromEntries([id, ...rest].map((member) => [member, null]));
+    const place = { id, identity: 'other', founders: {}, removed: false };
+    const send = async (address: string): Promise<object> => {
+      if (address === 'b:1') return { ...who(RANDOM_ID), place, members: { index: 1, addresses } };
+      throw new Error('unreachable');
+    };
+    let outcome = 'starts';
+    const onWarning = (_: string, message: string): void => {
+      expect(message).not.toMatch(/empty/);
+      outcome = 'warns';
+    };
+    const members = configuration([own.id, ...peers.map(nodeId)]);
+    return await checkNamedNodes({ send, remedies, onWarning }, own as MemberIdentity, members, [
+      'c:1',
+      'b:1',
+    ]).then(
+      () => outcome,
+      ({ message }: Error) => (/of a different cluster than b at b:1/.test(message) ? 'is refused' : message),
+    );
+  }
+
+  it.each<[string, string, Partial<MemberIdentity>, readonly string[], readonly string[]]>([
+    ['starts', 'the cluster is its own after all', { identity: 'other' }, [], FOUNDER],
+    ['warns', 'a wiped peer has formed that cluster', {}, ['b', 'c'], FOUNDER],
+    ['warns', 'two wiped peers have formed that cluster', {}, ['b', 'c', 'd'], ['b', 'c']],
+    ['warns', 'a former peer has formed that cluster', { names: ['a', 'b'] }, [], FOUNDER],
+    ['warns', 'it was restored, and the other node runs alone', RESTORED, [], FOUNDER],
+    [
+      'warns',
+      'it was recovered, and wiped nodes have formed that cluster',
+      recoveredFrom('x'),
+      [],
+      ['b', 'c'],
+    ],
+    ['is refused', 'that cluster was restored or recovered', {}, ['b', 'c'], SUCCESSOR],
+    ['is refused', 'it has always run alone', {}, [], FOUNDER],
+    ['is refused', 'it was restored beside a running cluster', RESTORED, [], ['b', 'c']],
+    ['is refused', 'it was recovered from that cluster', recoveredFrom('other'), [], ['b', 'c']],
+  ])('%s if %s', async (expected, _, own, peers, others) => {
+    expect(await outcomeOf(own, peers, others)).toBe(expected);
   });
 });

@@ -5,8 +5,7 @@ import { lacks, type LogState } from './acknowledged.ts';
 import { isBefore } from './commit-marks.ts';
 import { MembershipError } from './errors.ts';
 import { descends, type IncarnationHistory } from './incarnation-history.ts';
-import { isNamed } from './member-id.ts';
-import { membersOf } from './member-reconciler.ts';
+import { isNamed, started } from './member-id.ts';
 import type { MemberIdentity } from './member-record.ts';
 import {
   parsePeerRecord,
@@ -16,6 +15,8 @@ import {
   type PeerRequest,
   type PeerInfo,
 } from './peer-requests.ts';
+import { givesWay } from './precedence.ts';
+import { storedMembers } from './stored-state.ts';
 import type { MembershipOptions } from './types.ts';
 
 export interface StaleDataCheckOptions {
@@ -70,71 +71,80 @@ export async function checkStaleData(options: StaleDataCheckOptions): Promise<vo
   }
 }
 
+type PeerCheckOptions = Pick<MembershipOptions, 'remedies' | 'onWarning'> &
+  Pick<StaleDataCheckOptions, 'send'>;
+type ListCheckOptions = PeerCheckOptions & Pick<MembershipOptions, 'name' | 'listed'>;
+
 /**
- * Rejects with a {@link MembershipError} if `--join` names another cluster than the one in the data
- * directory.
+ * Checks whether the nodes at `addresses`, which the flags name, belong to another cluster than the data directory. If
+ * so, it rejects with a {@link MembershipError} if this node must give way, and otherwise warns.
  */
-export async function checkJoinTarget(
-  { id, identity, send, remedies }: Pick<StaleDataCheckOptions, 'id' | 'identity' | 'send' | 'remedies'>,
-  join: readonly string[],
+export async function checkNamedNodes(
+  { send, remedies, onWarning }: PeerCheckOptions,
+  own: MemberIdentity,
+  configuration: Configuration | null,
+  addresses: readonly string[],
 ): Promise<void> {
   const met = await Promise.all(
-    join.map(async (address) => ({ address, who: await requestInfo(send, address).catch(() => null) })),
+    addresses.map(async (address) => ({ address, who: await requestInfo(send, address).catch(() => null) })),
   );
-  const settled = met.filter(({ who }) => who?.place?.removed === false);
-  const [other] = settled;
-  if (other === undefined || settled.some(({ who }) => who?.place?.identity === identity)) return;
-  throw new MembershipError(
-    'contradiction',
-    `this directory contains ${id} of a different cluster than ${other.who?.name} at ${other.address}, which ${remedies.join} names. ` +
-      `To join that cluster, start with an empty directory; to use this data, ${remedies.keepData}`,
+  const settled = met.flatMap(({ address, who }) =>
+    who?.place?.removed === false ? [{ address, who }] : [],
+  );
+  if (settled.some(({ who }) => who.place?.identity === own.identity)) return;
+  const winner = settled.find(({ who }) => givesWay(own, storedMembers(own, configuration), who));
+  const other = winner ?? settled[0];
+  if (other === undefined) return;
+  const conflict = `this directory contains ${own.id} of a different cluster than ${other.who.name} at ${other.address}`;
+  if (winner !== undefined)
+    throw new MembershipError(
+      'contradiction',
+      `${conflict}. To use this data, ${remedies.keepData}. To give it up and join that cluster, move it away and start with an empty directory`,
+    );
+  onWarning(
+    'rival_cluster',
+    `${conflict}, which may have lost its disk and formed a new cluster. This node keeps its data and its cluster. Stop ${other.who.name}, or correct the address`,
   );
 }
 
 /**
- * Rejects with a {@link MembershipError} if the listed nodes belong to a different cluster than the data directory.
- * This check is for programs whose list may name nodes that have not joined yet. In such a list, an unknown name proves
- * nothing, so the nodes themselves must be asked.
+ * Checks the listed nodes with {@link checkNamedNodes}. This check is for programs whose list may name nodes that have
+ * not joined yet. In such a list, an unknown name proves nothing, so the nodes themselves must be asked.
  */
 export async function checkListedNodes(
-  {
-    name,
-    listed,
-    remedies,
-    send,
-  }: Pick<MembershipOptions, 'name' | 'listed' | 'remedies'> & Pick<StaleDataCheckOptions, 'send'>,
+  options: ListCheckOptions,
   memberIdentity: MemberIdentity,
   configuration: Configuration | null,
 ): Promise<void> {
-  const self = { ...memberIdentity, send, remedies };
+  const { name, listed, send } = options;
   const others = [...listed].filter(([other]) => other !== name);
-  await checkJoinTarget(
-    self,
-    others.map(([, address]) => address),
-  );
+  const addresses = others.map(([, address]) => address);
+  await checkNamedNodes(options, memberIdentity, configuration, addresses);
   const { members, strangers } = compareList(memberIdentity, configuration, listed);
   if (members.length === 1)
-    await checkNewcomers(self, new Map(others.filter(([other]) => strangers.includes(other))));
+    await checkNewcomers(
+      { ...memberIdentity, send },
+      new Map(others.filter(([other]) => strangers.includes(other))),
+    );
 }
 
 /**
- * Rejects with a {@link MembershipError} if this node is the only member of a restored or recovered cluster, and a
- * listed node belongs to another cluster. Call it once this node answers `who`, so that if two such nodes start
- * together, at least one sees the other.
+ * Checks the listed nodes of a node that is the only voter, and so accepts writes without any peer. Call it once this
+ * node answers `who`, so that if two such nodes start together, at least one sees the other.
  */
 export async function checkRivals(
-  {
-    name,
-    listed,
-    remedies,
-    send,
-  }: Pick<MembershipOptions, 'name' | 'listed' | 'remedies'> & Pick<StaleDataCheckOptions, 'send'>,
+  options: ListCheckOptions & Pick<MembershipOptions, 'listAddsMembers'>,
   memberIdentity: MemberIdentity,
   configuration: Configuration | null,
 ): Promise<void> {
-  if (memberIdentity.since === 0 || configuration?.voters.join() !== memberIdentity.id) return;
-  const others = [...listed].filter(([other]) => other !== name).map(([, address]) => address);
-  await checkJoinTarget({ ...memberIdentity, send, remedies }, others);
+  const { name, listed, listAddsMembers } = options;
+  const isSuccessor = memberIdentity.since > 0 && configuration?.voters.join() === memberIdentity.id;
+  const { strangers } = compareList(memberIdentity, configuration, listed);
+  const suspects = [...listed].filter(([other]) =>
+    listAddsMembers ? isSuccessor && other !== name : strangers.includes(other),
+  );
+  const addresses = suspects.map(([, address]) => address);
+  await checkNamedNodes(options, memberIdentity, configuration, addresses);
 }
 
 /**
@@ -200,7 +210,7 @@ function compareList(
   configuration: Configuration | null,
   listed: ReadonlyMap<string, string>,
 ): { readonly members: readonly string[]; readonly strangers: readonly string[] } {
-  const members = configuration === null ? Object.keys(memberIdentity.founders) : membersOf(configuration);
+  const members = storedMembers(memberIdentity, configuration);
   const strangers = [...listed.keys()].filter(
     (name) => !memberIdentity.names.includes(name) && !members.some((id) => isNamed(id, name)),
   );
@@ -208,8 +218,8 @@ function compareList(
 }
 
 /**
- * A `--cluster` list may be outdated, but cannot add members. Throws a {@link MembershipError} if it names a
- * new node.
+ * A `--cluster` list may be outdated, but cannot add members. Throws a {@link MembershipError} if it names a new
+ * node. The only member of a cluster is exempt, because it must name a peer before it admits one.
  */
 export function checkList(
   memberIdentity: MemberIdentity,
@@ -218,7 +228,7 @@ export function checkList(
   address: string,
 ): void {
   const { members, strangers } = compareList(memberIdentity, configuration, listed);
-  if (strangers.length === 0 || members.length === 0) return;
+  if (strangers.length === 0 || started(members).length < 2) return;
   throw new MembershipError(
     'contradiction',
     `this directory contains ${memberIdentity.id} of a cluster with the members ${members.join(', ')}, but --cluster lists ${[...listed.keys()].join(', ')}. ` +

@@ -2,6 +2,8 @@ import type { Configuration, LogIndex, NodeId, SnapshotStore, StoredLog } from '
 import { decodeConfiguration } from '@seaworthy/core/internal';
 
 import type { LogState } from './acknowledged.ts';
+import { membersOf } from './member-reconciler.ts';
+import type { MemberIdentity } from './member-record.ts';
 
 /** What was in the data directory before this start. */
 export interface StoredState {
@@ -15,6 +17,14 @@ export interface StoredState {
   readonly votedFor: NodeId | null;
   /** Undefined if part of the log was lost to damage. The node knows of that loss, and fetches the entries again. */
   readonly logState: LogState | undefined;
+}
+
+/** The ids of the members. Until the log has a configuration, the founders are the members. */
+export function storedMembers(
+  { founders }: Pick<MemberIdentity, 'founders'>,
+  configuration: Configuration | null,
+): readonly string[] {
+  return configuration === null ? Object.keys(founders) : membersOf(configuration);
 }
 
 /** Reads a data directory's state before the Raft node is created. */

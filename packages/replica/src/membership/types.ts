@@ -68,6 +68,8 @@ export interface MembershipOptions extends ProgramTraits {
   readonly random: Random;
   /** Receives messages about what the node is waiting for, and about its progress. */
   readonly onWaiting: (what: string) => void;
+  /** Receives a problem that needs an operator, but does not stop the node. */
+  readonly onWarning: (code: 'rival_cluster' | 'no_peer_named', message: string) => void;
   /** Called when the node must stop. */
   readonly onRefused: (error: MembershipError) => void;
   readonly onRemoved: (() => void) | null;

@@ -47,6 +47,7 @@ export function membershipOptions(
     clock,
     random,
     onWaiting: (message) => onWarning({ component: 'server', code: 'waiting', message }),
+    onWarning: (code, message) => onWarning({ component: 'peers', code, message }),
     onRemoved: onRemoved ?? null,
     rejoins: options.orchestration !== undefined,
     onNewCluster: options.onNewCluster,

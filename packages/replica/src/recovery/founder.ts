@@ -1,4 +1,4 @@
-import type { LogIndex, LogPosition, NodeId, Random } from '@seaworthy/core';
+import { nodeId, type LogIndex, type LogPosition, type NodeId, type Random } from '@seaworthy/core';
 
 import { laterId, nameOf, randomId } from '../membership/member-id.ts';
 import type { Note } from '../membership/member-record-store.ts';
@@ -16,6 +16,11 @@ export interface Founder {
    * The id of the lost cluster. It lets the other survivors of that cluster find out that they are no longer needed.
    */
   readonly predecessor?: string | undefined;
+  /**
+   * Whether the node began the cluster because it found no data, and not on an operator's command. It may merely have
+   * lost its disk, so it becomes an ordinary founder, which stops if its former cluster claims it.
+   */
+  readonly isUnattended?: boolean | undefined;
 }
 
 /**
@@ -44,20 +49,20 @@ export function founderOf(
  */
 export async function recordFounder(
   note: Note,
-  { name, member, names, predecessor }: Founder,
+  { name, member, names, predecessor, isUnattended = false }: Founder,
   kept: LogPosition,
   since: LogIndex,
   random: Random,
 ): Promise<MemberIdentity> {
   const directoryId = randomId(random);
   const place: MemberIdentity = {
-    id: laterId(name, directoryId),
+    id: isUnattended ? nodeId(name) : laterId(name, directoryId),
     identity: randomId(random),
-    founders: {},
+    founders: isUnattended ? { [name]: directoryId } : {},
     addresses: {},
     since,
     wants: 'voter',
-    replaces: member,
+    replaces: isUnattended ? null : member,
     names,
     removed: false,
     succeeds: predecessor === undefined ? undefined : { identity: predecessor, ...kept },

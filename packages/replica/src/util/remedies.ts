@@ -11,8 +11,6 @@ export interface Remedies {
   readonly listenAddress: string;
   /** The setting that lists the members. */
   readonly cluster: string;
-  /** The setting that names nodes of a running cluster. */
-  readonly join: string;
   /** The setting for a name that the certificates of all nodes include. */
   readonly certificateName: string;
   /** The setting for the election timeout. */
@@ -35,7 +33,6 @@ export const SERVER_REMEDIES: Remedies = {
   advertisedAddress: '--advertise-peers',
   listenAddress: '--listen-peers',
   cluster: '--cluster',
-  join: '--join',
   certificateName: '--peer-tls-name',
   electionTimeout: '--election-timeout-ms',
   otherCertificates: ', or name other certificates for nodes with --peer-tls-dir',
@@ -43,7 +40,7 @@ export const SERVER_REMEDIES: Remedies = {
   joinInstead: 'Start this node with --join and a member of that cluster',
   addAgain: 'start it with an empty directory and --join HOST:PORT',
   rejoin: 'Use --cluster or --join HOST:PORT to rejoin them, or choose another --cluster-id',
-  keepData: 'start without --join',
+  keepData: 'take that node out of --join or --cluster',
   reachNode:
     'Use the port of --listen-peers, not the client port. Or start the node with --join HOST:PORT, the peer address of a member, which adds it automatically',
   recover: 'stop the others and recover from their data: seaworthy-server recover DIRECTORY',
@@ -56,7 +53,6 @@ export const REPLICA_REMEDIES: Remedies = {
   advertisedAddress: 'its address in `cluster`',
   listenAddress: 'address in `cluster`',
   cluster: '`cluster`',
-  join: '`cluster`',
   certificateName: '`tls.name`',
   electionTimeout: '`electionTimeoutMs`',
   otherCertificates: '',

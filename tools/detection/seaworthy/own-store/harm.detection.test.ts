@@ -22,22 +22,28 @@ type Answer = Readonly<Record<string, unknown>>;
 
 class Server {
   readonly dataDir: string;
+  readonly peer: string;
   readonly #endpoint: string;
-  readonly #spawn: () => ChildProcess;
+  readonly #spawn: (more: readonly string[]) => ChildProcess;
   readonly #processes: ChildProcess[] = [];
 
   constructor(folder: string, id: string, ports: readonly number[], flags: readonly string[]) {
     const [client, peer] = ports.map((port) => `127.0.0.1:${port}`) as [string, string];
     this.dataDir = join(folder, id);
+    this.peer = peer;
     this.#endpoint = client;
-    this.#spawn = () =>
-      spawnServer(folder, { id, client, peer }, { program: join(folder, 'server.mjs'), flags });
+    this.#spawn = (more) =>
+      spawnServer(
+        folder,
+        { id, client, peer },
+        { program: join(folder, 'server.mjs'), flags: [...flags, ...more] },
+      );
     onTestFinished(() => this.kill());
   }
 
   /** Returns false if the server refuses to start. */
-  start(): Promise<boolean> {
-    this.#processes.push(this.#spawn());
+  start(...flags: readonly string[]): Promise<boolean> {
+    this.#processes.push(this.#spawn(flags));
     return untilReady(this.#endpoint, this.#processes);
   }
 
@@ -102,6 +108,9 @@ const SCRIPTS: Readonly<Record<string, (servers: Servers) => Promise<boolean>>> 
 
   async 'learners-decide'([voter, learner]) {
     await voter.start();
+    // A node admits members only if its flags name a peer.
+    await voter.kill();
+    await voter.start('--join', learner.peer);
     await learner.start();
     await learner.kill();
     const isTaken = async (): Promise<boolean> =>

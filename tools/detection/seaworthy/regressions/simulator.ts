@@ -91,12 +91,12 @@ export const SIMULATOR_REGRESSIONS: readonly Regression[] = [
   },
   {
     id: 'sole-founder-starts-alone',
-    what: 'operators start the only founder on an empty disk as if it were still alone',
+    what: 'a founder whose flags name no peer admits members, so operators keep these flags after it has lost its disk',
     edits: [
       {
-        file: `${ENGINE}/world/operators.ts`,
-        find: 'this.#world.founders.join() === node.host',
-        replace: 'false',
+        file: 'replica/src/membership/member-changes.ts',
+        find: 'if (why !== null) throw new MembershipError(code, why);',
+        replace: '',
       },
     ],
     testFile: SCRIPTS,

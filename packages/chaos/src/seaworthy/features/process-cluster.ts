@@ -137,7 +137,7 @@ export class ProcessCluster {
   #commandOf(node: Node): NodeCommand {
     const first = this.#first;
     const list = this.#nodes.map(({ name, peers }) => `${name}=${peers}`).join();
-    const bootstrap = first === null ? ['--cluster', list] : first === node ? [] : ['--join', first.peers];
+    const bootstrap = first === null || first === node ? ['--cluster', list] : ['--join', first.peers];
     return {
       argv: [
         ...[

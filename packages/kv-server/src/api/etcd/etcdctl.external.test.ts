@@ -8,25 +8,33 @@ import { openBackup } from '@seaworthy/client/backup';
 import { freePorts, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import { startAlone } from '../../testing/server-cluster.ts';
+import type { KvServer } from '../../server/kv-server.ts';
+import { ServerCluster } from '../../testing/server-cluster.ts';
 
 const run = promisify(execFile);
 /** On Debian, `etcdctl` is in the package `etcd-client`. */
 const isInstalled = spawnSync('etcdctl', ['version']).status === 0;
 
 describe.skipIf(!isInstalled)('etcdctl', () => {
-  let server: Awaited<ReturnType<typeof startAlone>>;
+  let cluster: ServerCluster;
+  let server: KvServer;
   let env: NodeJS.ProcessEnv;
 
   beforeAll(async () => {
-    server = await startAlone();
+    cluster = await ServerCluster.create();
+    await (await cluster.start('n1')).ready();
+    // A node admits members only if its options name a peer.
+    await cluster.stop('n1');
+    await cluster.setMembers('n1', 'n2');
+    server = await cluster.start('n1');
+    await server.ready();
     // A login must be answered within the dial timeout, and hashing a password takes long on a busy machine.
     const patience = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
     env = { ...process.env, ...patience, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: server.clientUrl };
   });
 
   afterAll(async () => {
-    await server.end();
+    await cluster.close();
   });
 
   /** Runs etcdctl, and returns its output or its error message. */

@@ -18,6 +18,11 @@ export function commandsToJoin(best: Survivor, survivors: readonly Survivor[]): 
   });
 }
 
+/** What the first node of a new cluster needs before other nodes can join it. */
+export function flagsToGrow(first: string): string {
+  return `${first} admits other nodes only if its flags name one, in --cluster ${first}=HOST:PORT,NAME=HOST:PORT or in --join`;
+}
+
 export function commandToStart(name: string, cluster: string, directory?: string): string {
   const flags = [
     `--node-id ${name}`,

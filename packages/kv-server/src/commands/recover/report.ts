@@ -2,7 +2,7 @@ import type { LogPosition } from '@seaworthy/core';
 import type { Survivor } from '@seaworthy/replica/internal';
 
 import { compare, isAlone, ranked, remainderOf } from './choose.ts';
-import { commandsToJoin, commandToRecover, commandToStart } from './commands.ts';
+import { commandsToJoin, commandToRecover, commandToStart, flagsToGrow } from './commands.ts';
 import type { NewCluster } from './force-new-cluster.ts';
 
 /** The result of `recover`: findings, changes and next steps. The sentences are not meant to be parsed. */
@@ -127,12 +127,13 @@ function afterwards(best: Survivor, survivors: readonly Survivor[], disablesAcce
     ...(disablesAccess ? withoutAccess : [{ what: 'Start it with its previous flags', commands: [start] }]),
     {
       what:
-        others.length === 0
+        `${flagsToGrow(best.name)}. ` +
+        (others.length === 0
           ? 'Add other nodes, each with an empty directory; HOST:PORT is its peer address'
           : 'Then add the others, each with an empty directory and its other previous flags' +
             (others.some((command) => command.endsWith('HOST:PORT'))
               ? `; HOST:PORT is the peer address of ${best.name}`
-              : ''),
+              : '')),
       commands: others.length === 0 ? [`${commandToStart('NAME', best.cluster)} --join HOST:PORT`] : others,
     },
   ];

@@ -54,12 +54,9 @@ export interface Restored extends Pick<Source, 'summary' | 'details' | 'warnings
 export async function restoreNode(
   options: SourceOptions & { readonly node: RestoredNode },
 ): Promise<Restored> {
-  const { name, names, awaited } = options.node;
   checkEmpty(options.node.directory);
   const { summary, details, warnings, revisionOffset, write } = await loadSource(options);
-  const { floor, isAheadOfClock } = await createNode(options.node, (storage) =>
-    write(storage, { name, names, awaited }),
-  );
+  const { floor, isAheadOfClock } = await createNode(options.node, (storage) => write(storage, options.node));
   return {
     summary,
     details,

@@ -8,7 +8,7 @@ import type { Command } from 'commander';
 import { members } from '../../config/option-types.ts';
 import { newCommand, parse } from '../command-line.ts';
 import { EXIT } from '../exit-codes.ts';
-import { commandToStart } from '../recover/commands.ts';
+import { commandToStart, flagsToGrow } from '../recover/commands.ts';
 import {
   loadSource,
   restoreExitCode,
@@ -36,9 +36,9 @@ function restoreCommand(): Command {
   return newCommand(
     'restore',
     `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
-Start that node, then add others to it with --join. Revisions continue far above the old ones, at a number that follows
-from the time of day, so the clock of this machine must be right. After a backup, clients must read their keys again;
-after etcd's snapshot, their watches and leases continue.`,
+Start that node with a --cluster list of all nodes, then add the others with --join. Revisions continue far above the old
+ones, at a number that follows from the time of day, so the clock of this machine must be right. After a backup, clients
+must read their keys again; after etcd's snapshot, their watches and leases continue.`,
   )
     .argument('<FILE>')
     .option('--node-id <id>', 'Name of the first node; required unless --verify is given')
@@ -98,6 +98,7 @@ function nextSteps({ name, names = [], directory, cluster }: RestoredNode): stri
     return `Start all nodes with their --cluster list: ${name} with this directory, and ${others.join(', ')} with empty ones.`;
   return (
     `Start the first node with the flags that it needs:\n  ${commandToStart(name, cluster, directory)}\n` +
+    `${flagsToGrow(name)}.\n` +
     `Then start each other one with an empty directory:\n  ${commandToStart('NAME', cluster)} --join HOST:PORT\n` +
     'To start the nodes with a --cluster list instead, restore with that list as --cluster.'
   );

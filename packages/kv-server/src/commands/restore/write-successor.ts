@@ -4,10 +4,10 @@ import { floorAbove, floorAt } from '@seaworthy/replica/internal';
 import type { Storage } from '@seaworthy/storage-fs';
 
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
-import { forceNewCluster } from '../recover/force-new-cluster.ts';
+import { forceNewCluster, type ServerFounder } from '../recover/force-new-cluster.ts';
 
 /** The only member of a restored cluster. */
-export interface FirstNode {
+export interface FirstNode extends Pick<ServerFounder, 'isUnattended'> {
   readonly name: string;
   /** Names that `--cluster` may list. Default: only `name`. */
   readonly names?: readonly string[] | undefined;
@@ -47,7 +47,7 @@ export function successorOf(highest: number, least: number, wallMs: number): Suc
 export async function writeSuccessor(
   storage: Storage,
   machine: KvStateMachine,
-  { name, names = [name], awaited, keepsAccess, skip, random, clock }: SuccessorOptions,
+  { name, names = [name], awaited, isUnattended, keepsAccess, skip, random, clock }: SuccessorOptions,
 ): Promise<Successor> {
   const index = logIndex(Math.max(1, machine.lastIndex));
   // The next log entry is the succession, which starts the new cluster. Its index counts as an issued session id.
@@ -58,6 +58,10 @@ export async function writeSuccessor(
   const meta = { index, term: term(1), id: 'restored', configuration: configuration([member]) };
   await storage.snapshotStore.write(meta, machine.snapshot());
   const floorFor = (): number => successor.floor;
-  await forceNewCluster(storage, { name, member, names, awaited, floorFor, committed: null }, random);
+  await forceNewCluster(
+    storage,
+    { name, member, names, awaited, isUnattended, floorFor, committed: null },
+    random,
+  );
   return successor;
 }

@@ -53,7 +53,7 @@ export async function startOrRestore(
       );
     const key = keyFile === undefined ? null : readFileSync(keyFile);
     await removeBlankFiles(directory);
-    const node = { name, directory, cluster, names: [...members.keys()] };
+    const node = { name, directory, cluster, names: [...members.keys()], isUnattended: true };
     const { summary, warnings } = await restoreNode({
       file,
       key,

@@ -13,6 +13,7 @@ import {
   flagsFor,
   formatTopology,
   freeName,
+  loneNodeOf,
   MAX_NODES,
   namesAt,
   withNode,
@@ -126,9 +127,18 @@ export class LocalCluster {
       throw new Error('adding a node requires a leader: start more nodes first');
     const name = freeName(this.#topology);
     if (name === null) throw new Error(`${MAX_NODES} nodes is the maximum for up`);
+    const lone = loneNodeOf(this.#topology);
+    if (lone !== null) this.#refuseIfBusy(lone);
     this.#setAside(name);
     this.#change(withNode(this.#topology, name));
     this.start(name);
+    // A node admits no member while its flags name no peer.
+    if (lone !== null)
+      await this.#during(lone, 'restarts', async () => {
+        await this.#children.get(lone)?.stop(STOP_MS);
+        this.start(lone);
+        return `${lone} restarts`;
+      });
     return `${name} is joining the cluster`;
   }
 

@@ -56,6 +56,11 @@ export function withoutNode(topology: Topology, name: string): Topology {
   return { ...topology, removed: [...topology.removed, name] };
 }
 
+/** The node whose flags name no peer, if there is one. */
+export function loneNodeOf({ nodes, joined, removed }: Topology): string | null {
+  return nodes === 1 && joined.length === 0 && removed.length === 0 ? 'n1' : null;
+}
+
 /** The first unused name; null if the cluster has `MAX_NODES` nodes. */
 export function freeName(topology: Topology): string | null {
   const taken = namesAt(topology);

@@ -59,6 +59,13 @@ export function addDialog(disabledBecause: string | null): VNode | null {
             null,
             `Once the new node has caught up and votes, ${visible(replaces)} is removed for good and stops.`,
           ),
+      members.value.length === 1
+        ? h(
+            'p',
+            null,
+            'A single node admits no member until its flags name another node. If they do not, restart it with a --cluster list of both nodes.',
+          )
+        : null,
       h('p', null, 'Start the new node with an empty data directory:'),
       command('--wait-to-be-added'),
       field('Peer address of the new node', {

@@ -1,6 +1,7 @@
 import { isNamed } from '../member-id.ts';
 import type { MemberIdentity } from '../member-record.ts';
 import type { PeerInfo } from '../peer-requests.ts';
+import { beganUnattended } from '../precedence.ts';
 
 type Position = NonNullable<PeerInfo['log']>;
 
@@ -52,6 +53,11 @@ export function judgeData(self: Leaderless, others: readonly PeerInfo[]): Obsole
     );
   }
   const stranger = others.find(({ place, leader }) => leader !== null && place?.identity !== identity);
+  if (stranger !== undefined && beganUnattended(stranger))
+    return (
+      `has data of a different cluster than ${stranger.name} belongs to, and keeps them. ${stranger.name} may have lost its disk and formed a new cluster. ` +
+      "Start the other members of this node's cluster, or recover it from this node"
+    );
   if (stranger !== undefined)
     return `has data of a different cluster than ${stranger.name} belongs to, and keeps them. To join that cluster, empty its directory`;
   if (removed) return 'was removed from its cluster, and keeps its data until that cluster has a leader';

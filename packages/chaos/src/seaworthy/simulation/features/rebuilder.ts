@@ -175,7 +175,10 @@ export class Rebuilder {
     onNewCluster(disk === null);
     for (const node of world.nodes) {
       node.replaceDisk(node === first ? disk : null);
-      node.launch = node === first ? { type: 'alone' } : { type: 'joins', by: [first.host], as: 'voter' };
+      node.launch =
+        node === first || disk === null
+          ? { type: 'listed', members: world.nodes.map(({ host }) => host) }
+          : { type: 'joins', by: [first.host], as: 'voter' };
       node.start();
     }
   }

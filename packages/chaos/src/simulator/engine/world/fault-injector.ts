@@ -4,6 +4,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import type { DiskPart, Fault } from '../plan.ts';
 import { rotIn } from './aimed-rot.ts';
 import { INSTANT } from './instant.ts';
+import { namesNoPeer } from './launch-options.ts';
 import { LEAD_MS } from './load-throttle.ts';
 import { Operators } from './operators.ts';
 import { phaseOf } from './phase.ts';
@@ -320,6 +321,9 @@ export class FaultInjector {
       if (node !== undefined && (voters.includes(node.id) || learners.includes(node.id)))
         change('remove', node);
     }
+    // A founder that has other members does not restart with flags that name no peer.
+    if (leader.launch !== null && namesNoPeer(leader.launch) && changes.length > 0)
+      leader.launch = { type: 'joins', by: world.nodes.slice(1).map(({ host }) => host), as: 'voter' };
     const noteOutcome = (outcome: string): void =>
       world.note(`${leader.id} change of the members: ${outcome}`);
     leader.loop.dispatch(

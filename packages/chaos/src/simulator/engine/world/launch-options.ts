@@ -34,11 +34,11 @@ const PORT = 1;
 /**
  * The `--expect` value for a cluster whose DNS name resolves to more nodes than expected, as happens after a cluster
  * has grown. The value is a minority of the nodes, so that this many disks can be emptied without losing the cluster.
- * Null if the plan has no such DNS name.
+ * Null if the plan has no such DNS name, or if that minority is one node, since `--expect 1` allows no other member.
  */
 export function outgrownExpect({ size, changedBy, byName }: ClusterPlan): number | null {
   const hasName = changedBy === 'operators' && byName === true;
-  return hasName && size >= 3 ? Math.floor((size - 1) / 2) : null;
+  return hasName && size >= 5 ? Math.floor((size - 1) / 2) : null;
 }
 
 export function addressOf(host: string): string {
@@ -60,6 +60,12 @@ export function launchOptions(launch: LaunchMode, name: NodeId): LaunchOptions {
     case 'waits':
       return { members: listOf([...launch.members, name]), waitToBeAdded: true };
   }
+}
+
+/** Whether an empty node with these flags forms a cluster alone. Such a node admits no member. */
+export function namesNoPeer(launch: LaunchMode): boolean {
+  if (launch.type === 'listed') return launch.members.length < 2;
+  return launch.type === 'alone' || (launch.type === 'found' && launch.expect < 2);
 }
 
 /** The hosts that the flags name. */

@@ -5,7 +5,7 @@ import type { MemoryTransport } from '@seaworthy/transport-ws/testing';
 
 import type { Fault } from '../plan.ts';
 import { canLose } from './disk-quorum.ts';
-import { addressOf, hostsIn, outgrownExpect, type LaunchMode } from './launch-options.ts';
+import { addressOf, hostsIn, namesNoPeer, outgrownExpect, type LaunchMode } from './launch-options.ts';
 import { membersOf } from './members.ts';
 import type { SimulatedNode } from './simulated-node.ts';
 import { StaleDisks, type OperatorActions } from './stale-disks.ts';
@@ -120,6 +120,26 @@ export class Operators implements OperatorActions {
     this.#updatePlan(node, { usual, wanted: true, removable: false });
     this.kill(node);
     this.#renew(node, STARTING_MS, replaced);
+    world.scheduler.schedule(2 * REACTION_MS, () => this.#namePeer(node));
+  }
+
+  /**
+   * Follows the advice of a founder that has refused `newcomer` because its flags name no peer. If the founder has
+   * admitted a node regardless, its flags stay, and it forms a second cluster when it loses its disk.
+   */
+  #namePeer(newcomer: SimulatedNode): void {
+    const world = this.#world;
+    const [founder] = world.nodes;
+    if (founder === undefined || !namesNoPeer(this.#hostPlan(founder).usual)) return;
+    if (world.nodes.some((node) => node !== founder && node.configuration !== null)) return;
+    // A founder that has not formed its cluster yet would wait for the listed node.
+    if (founder.configuration === null || founder.state !== 'up')
+      return void world.scheduler.schedule(REACTION_MS, () => this.#namePeer(newcomer));
+    world.note(`${founder.id} is restarted with a list that names ${newcomer.host}`);
+    founder.launch = { type: 'listed', members: [founder.host, newcomer.host] };
+    this.#updatePlan(founder, { usual: founder.launch });
+    this.kill(founder);
+    world.scheduler.schedule(STARTING_MS, () => founder.start());
   }
 
   /** Requests that a waiting node be added, and retries until it is a member. */
@@ -204,6 +224,7 @@ export class Operators implements OperatorActions {
         return node.isSuspect ? 'disk' : null;
       case 'contradiction':
         if (listsUnknownMember(node.launched)) return 'command';
+        if (node.launched !== null && namesNoPeer(node.launched) && !namesNoPeer(usual)) return 'command';
         return removable ? 'none' : null;
       case 'member_not_found':
         // The member that this node was meant to replace has already left.
@@ -322,11 +343,6 @@ export class Operators implements OperatorActions {
 
   /** Starts the server on an empty disk. */
   #renew(node: SimulatedNode, afterMs: number, replaced?: SimulatedNode): void {
-    // A sole founder, restarted with its original flags, would bootstrap a second cluster.
-    if (this.#world.founders.join() === node.host && this.#hostPlan(node).usual.type !== 'joins')
-      this.#updatePlan(node, {
-        usual: { type: 'joins', by: this.#world.nodes.slice(1).map(({ host }) => host), as: 'voter' },
-      });
     const { usual } = this.#hostPlan(node);
     node.replaceDisk(null);
     node.launch = usual;

@@ -128,6 +128,7 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
 
     const { floor } = await restore(file, 'n1');
     // The other nodes start from a snapshot that this node has taken itself.
+    await cluster.setMembers('n1', 'n2', 'n3');
     const first = await cluster.start('n1', { snapshotEveryEntries: 1 });
     await until('a snapshot', () => (first.status()?.snapshot ?? 0) > 1);
     const { peerAddress } = first;

@@ -101,7 +101,7 @@ function checkAlarms(database: BoltFile, findings: Findings): void {
  */
 async function writeNode(
   storage: Storage,
-  { name, names = [name], awaited }: FirstNode,
+  { name, names = [name], awaited, isUnattended }: FirstNode,
   { store, leases, access }: EtcdState,
   skip: number,
 ): Promise<Successor> {
@@ -137,7 +137,7 @@ async function writeNode(
   await storage.snapshotStore.write(meta, chunks);
   await forceNewCluster(
     storage,
-    { name, member, names, awaited, floorFor: null, committed: null },
+    { name, member, names, awaited, isUnattended, floorFor: null, committed: null },
     systemRandom,
   );
   return successor;
