@@ -1,5 +1,6 @@
 import { encodeTransaction, type Answer, type Outcome, type Transaction } from '@seaworthy/client/wire';
 
+import { alwaysWritable } from '../../admission/semaphore.ts';
 import { SERVING_LEVEL } from '../../machine/entries/level.ts';
 import { isLong } from '../grpc/long-message.ts';
 import {
@@ -169,12 +170,13 @@ async function firstPages(
   call: CallContext,
   read: (() => Promise<Answer>) | null,
 ): Promise<FirstPages> {
-  if (read !== null) {
-    const pages = await read().then((answer) => pagesOf(query, answer), nullIfTooLarge);
-    const waiting = pages?.isUnread === false ? null : (call.gate?.beginList() ?? null);
-    if (waiting !== null) await waiting;
-    else if (pages !== null) return pages;
-  }
+  // A repeated call has the node's turn, so it must not wait for its own client.
+  if (read === null)
+    return unreadPages(query, await readAgain(store, query, { ...call, whenWritable: alwaysWritable }));
+  const pages = await read().then((answer) => pagesOf(query, answer), nullIfTooLarge);
+  const waiting = pages?.isUnread === false ? null : (call.gate?.beginList() ?? null);
+  if (waiting === null && pages !== null) return pages;
+  await waiting;
   return unreadPages(query, await readAgain(store, query, call));
 }
 

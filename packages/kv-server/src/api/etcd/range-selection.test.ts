@@ -1,5 +1,6 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
 
+import { Semaphore } from '../../admission/semaphore.ts';
 import { RecordPage } from '../../machine/keys/record-page.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { CallGate, CallQueues } from '../grpc/call-gate.ts';
@@ -135,4 +136,15 @@ it('a long answer that fits into one page keeps references instead of decoded ke
   const { prev_kvs, deleted } = await settle(deleteRange(store, request, ANONYMOUS));
   expect(prev_kvs).toBeInstanceOf(LazyList);
   expect([prev_kvs?.length, prev_kvs?.slice(0, 2).map(nameOf)]).toEqual([deleted, ['k0', 'k1']]);
+});
+
+it('a call does not wait for its own client during its turn, which would delay all other calls', async () => {
+  const { store, respond, settle, memory } = await setUp(16 * MIB);
+  memory.turns.tryTake(1);
+  memory.smallBytes = Infinity;
+  const client = new Semaphore(() => memory.turns.waiting + memory.turns.resumed === 0);
+  const answer = range(store, rangeRequest.complete(all), { ...ANONYMOUS, whenWritable: client.take });
+  await vi.waitUntil(() => respond().then(() => memory.turns.waiting > 0), { interval: 1, timeout: 30_000 });
+  memory.turns.release(1);
+  expect((await settle(answer)).count).toBe(KEYS);
 });
