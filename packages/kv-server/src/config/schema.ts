@@ -202,7 +202,7 @@ export const configurationSchema = z.strictObject({
   }),
   'allowed-hosts': described(hostNames(), {
     description:
-      'Additional public host names under which browsers may use this server without TLS, separated by commas',
+      'Additional public host names under which clients may use this server without TLS, separated by commas',
     placeholder: 'names',
     defaultText: 'none',
   }),

@@ -95,7 +95,7 @@ export interface KvServerOptions extends EngineOptions {
   /** The URL that other nodes send clients to. Default: where the server listens for clients. */
   readonly advertiseClients?: string;
   /**
-   * Public host names, or patterns such as `*.example.com`, under which browsers may use this server without TLS.
+   * Public host names, or patterns such as `*.example.com`, under which clients may use this server without TLS.
    * Default: the host name of `advertiseClients`.
    */
   readonly allowedHosts?: readonly string[] | undefined;
