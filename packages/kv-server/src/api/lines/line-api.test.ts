@@ -71,7 +71,7 @@ class Client {
 
 async function open(options: Partial<KvServiceOptions> & { limiter?: number; watchers?: Semaphore } = {}) {
   const machine = new KvStateMachine();
-  const { clock = testClock(), watchers = watchSlots(4) } = options;
+  const { clock = testClock(), watchers = watchSlots(4), limiter: maxConnections = 10, ...others } = options;
   const node = new FakeNode(machine, clock);
   const service = new KvService({
     stateMachine: machine,
@@ -79,11 +79,11 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
     limits: { ...DEFAULT_LIMITS, keyBytes: 32 },
     settings: INITIAL_SETTINGS,
     findUrl: (id) => `http://${id}:7400`,
-    ...options,
+    ...others,
   });
   service.attach(node);
   const internal: unknown[] = [];
-  const limiter = new ConnectionLimiter(clock, options.limiter ?? 10);
+  const limiter = new ConnectionLimiter(clock, maxConnections);
   const api = await LineApi.open({
     listen: { host: '127.0.0.1', port: 0 },
     service,
