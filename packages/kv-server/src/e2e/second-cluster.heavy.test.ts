@@ -1,7 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { createClient } from '@seaworthy/client';
 import { formatAddress, type Address } from '@seaworthy/replica/internal';
 import { freePorts, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -37,10 +36,9 @@ async function post({ clientUrl }: KvServer, path: string, body: object): Promis
   return await response.text();
 }
 
-/** Starts n1 alone, stores a key, and restarts n1 with a list. Then the `others` join it. */
+/** Starts n1 alone, and restarts it with a list. Then the `others` join it. */
 async function grow(...others: readonly string[]): Promise<void> {
-  await using kv = createClient((await start('n1')).clientUrl);
-  await kv.put('owner', 'ann');
+  await (await start('n1')).ready();
   await cluster.stop('n1');
   await start('n1', { members: addresses });
   const joined = await Promise.all(others.map((name) => start(name, { join: [peer('n1')] })));

@@ -1,6 +1,14 @@
 import type { Clock, Random } from '@seaworthy/core';
 
 import type { Remedies } from '../util/remedies.ts';
+import {
+  describe,
+  describeMode,
+  directoryIdsOf,
+  sorted,
+  type Responder,
+  type Unreachable,
+} from './bootstrap-answers.ts';
 import { MembershipError } from './errors.ts';
 import { expectsTooFew, formsAlone } from './lone-flags.ts';
 import { randomId, isNamed, roleOfUnstarted } from './member-id.ts';
@@ -64,17 +72,6 @@ export interface BootstrapOptions {
   readonly onNewCluster?: (() => void) | undefined;
   /** Called when the node has found no cluster and would be a founder. It throws if the node must not be one. */
   readonly assertMayFound?: () => void;
-}
-
-interface Responder {
-  readonly address: string;
-  readonly who: PeerInfo;
-}
-
-interface Unreachable {
-  readonly address: string;
-  /** A sentence that names the address. */
-  readonly why: string;
 }
 
 const PAUSE_MS = 250;
@@ -486,32 +483,6 @@ export class Bootstrap {
 
 /** Refusals that a retry cannot fix. */
 const FINAL: ReadonlySet<string> = new Set(['not_joinable', 'member_not_found', 'invalid_request']);
-
-function directoryIdsOf(
-  { name, directoryId }: BootstrapOptions,
-  others: readonly Responder[],
-): Readonly<Record<string, string>> {
-  const withoutData = others.filter(({ who }) => who.place === null);
-  return Object.fromEntries([
-    ...withoutData.map(({ who }) => [who.name, who.life] as const),
-    [name, directoryId],
-  ]);
-}
-
-function sorted(directoryIds: Readonly<Record<string, string>>): string {
-  return JSON.stringify(Object.entries(directoryIds).sort(([a], [b]) => (a < b ? -1 : 1)));
-}
-
-function describe(silent: readonly Unreachable[], others: readonly Responder[]): string {
-  const empty = others.map(({ address, who }) => `${who.name} at ${address} has no data either`);
-  return [...silent.map(({ why }) => why), ...empty].join('; ');
-}
-
-function describeMode(mode: PeerInfo['party']): string {
-  if (mode === null) return 'to be added to a cluster';
-  if (typeof mode !== 'number') return mode.join(', ');
-  return mode === 1 ? '1 node' : `${mode} nodes`;
-}
 
 function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
