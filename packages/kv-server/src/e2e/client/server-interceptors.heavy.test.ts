@@ -7,7 +7,7 @@ import { putRequest } from '../../api/etcd/messages.ts';
 import { startServer } from '../../server/kv-server.ts';
 import type { ServerCall, ServerInterceptor } from '../../service/intercept/interceptor.ts';
 import { grpcStatus, sendLines } from '../../testing/raw-clients.ts';
-import { ServerCluster, startAlone } from '../../testing/server-cluster.ts';
+import { SECRET, ServerCluster, startAlone } from '../../testing/server-cluster.ts';
 
 const pass: ServerInterceptor = (_, next) => next();
 const never = (): Promise<never> => new Promise(() => undefined);
@@ -243,7 +243,12 @@ it('interceptors run only on the node that receives a write, and see the user', 
       await next();
       seen.push(`${name} ${caller.user} ${keys.join()}`);
     };
-    const options = { interceptors: [note], rootPassword: 'correct horse', electionTimeoutMs: 1000 };
+    const options = {
+      interceptors: [note],
+      secret: SECRET,
+      rootPassword: 'correct horse',
+      electionTimeoutMs: 1000,
+    };
     await (await cluster.start(name, options)).ready();
   };
   await Promise.all(['n1', 'n2', 'n3'].map(start));

@@ -6,7 +6,7 @@ import { SeededRandom } from '@seaworthy/core/testing';
 import { freePorts, TestProcess, until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 
-import { ServerCluster } from '../../../testing/server-cluster.ts';
+import { SECRET, ServerCluster } from '../../../testing/server-cluster.ts';
 import { restoreNode, type Restored } from '../restore-node.ts';
 import { base64, GatewayClient } from './gateway-client.test.support.ts';
 
@@ -129,11 +129,11 @@ describe.skipIf(!isInstalled)('a snapshot that etcd has written', () => {
     const { floor } = await restore(file, 'n1');
     // The other nodes start from a snapshot that this node has taken itself.
     await cluster.setMembers('n1', 'n2', 'n3');
-    const first = await cluster.start('n1', { snapshotEveryEntries: 1 });
+    const first = await cluster.start('n1', { secret: SECRET, snapshotEveryEntries: 1 });
     await until('a snapshot', () => (first.status()?.snapshot ?? 0) > 1);
     const { peerAddress } = first;
     for (const name of ['n2', 'n3'])
-      await cluster.start(name, { join: [`${peerAddress?.host}:${peerAddress?.port}`] });
+      await cluster.start(name, { secret: SECRET, join: [`${peerAddress?.host}:${peerAddress?.port}`] });
     await until('three voters', () => first.status()?.voters.length === 3);
     for (const server of cluster.servers.values()) {
       await server.ready();
