@@ -1,5 +1,5 @@
 import { CommandReader, stampChecked } from '@seaworthy/client/wire';
-import type { ErrorCode, ErrorReply, Limits, Operation, Reply, Transaction } from '@seaworthy/client/wire';
+import type { ErrorCode, ErrorReply, Limits, Operation, Reply } from '@seaworthy/client/wire';
 import type { NodeId, RaftError, Role } from '@seaworthy/core';
 import { owned } from '@seaworthy/core/internal';
 
@@ -40,7 +40,7 @@ import {
   whyNoKey,
   withoutLength,
 } from './refusals.ts';
-import { listsLeases, readBody } from './request-body.ts';
+import { readBody } from './request-body.ts';
 import { requireCaller, TRUSTED, type RequestContext } from './request-context.ts';
 import { RequestCounters } from './request-counters.ts';
 import { reserveAnswer } from './reserve-answer.ts';
@@ -324,42 +324,25 @@ export class KvService {
     const request = readBody(op, key, this.limits, context.isWide ?? false);
     if (request.op === 'refused') return this.#refuse(respond, request.refusal);
     if (request.op === 'watch') return this.watchService.poll(request.watch, encoded, respond, context);
-    const { transaction, usesOrder } = request;
+    const { usesOrder, isWhole } = request;
     if (usesOrder && caller !== 'trusted') caller.credit?.countScan();
-    if (op === 'txn') return this.#handleTransaction(transaction, usesOrder, encoded, respond, context);
+    if (op === 'txn') {
+      // Only this block's closures may keep the decoded transaction, which is far larger than its bytes.
+      const { transaction } = request;
+      const write = (cost = NO_COST): void => this.#takeCopying(op, encoded, respond, context, cost);
+      if (this.#whyNoWrites(context.forwardWrites ?? false) !== null) return write();
+      const measured = (): void => {
+        const { stateMachine } = this.#options;
+        const cost = costOf(transaction, stateMachine);
+        const why = context.isWide ? null : whyUnwatchable(transaction, cost.scanCost, stateMachine.store);
+        return why === null ? write(cost) : this.#refuse(respond, why);
+      };
+      return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
+    }
     const whenWritable: WhenWritable = usesOrder ? (run) => this.scans.take(whenRead, run) : whenRead;
-    const read = {
-      key,
-      isQuery: true,
-      respond,
-      whenWritable,
-      isCancelled,
-      caller,
-      encoded,
-      gate,
-      listsLeases: listsLeases(transaction),
-    };
+    const read = { key, isQuery: true, respond, whenWritable, isCancelled, caller, encoded, gate, isWhole };
     const go = (): void => (isSerializable ? this.#reads.answer(read) : this.#batcher.read(read));
-    if (usesOrder) this.#sortedIndex.whenReady(go);
-    else go();
-  }
-
-  #handleTransaction(
-    transaction: Transaction,
-    usesOrder: boolean,
-    encoded: Uint8Array,
-    respond: ReplyCallback,
-    context: RequestContext,
-  ): void {
-    const write = (cost = NO_COST): void => this.#takeCopying('txn', encoded, respond, context, cost);
-    if (this.#whyNoWrites(context.forwardWrites ?? false) !== null) return write();
-    const measured = (): void => {
-      const { stateMachine } = this.#options;
-      const cost = costOf(transaction, stateMachine);
-      const why = context.isWide ? null : whyUnwatchable(transaction, cost.scanCost, stateMachine.store);
-      return why === null ? write(cost) : this.#refuse(respond, why);
-    };
-    return usesOrder ? this.#sortedIndex.whenAllReady(measured) : measured();
+    return usesOrder ? this.#sortedIndex.whenReady(go) : go();
   }
 
   #takeCopying(

@@ -33,8 +33,8 @@ export interface Read {
   readonly isCancelled: (() => boolean) | undefined;
   readonly caller: Caller | 'trusted';
   readonly gate: OutputGate | undefined;
-  /** Whether a query may return a list of leases or of their keys, which has no limit on its bytes. */
-  readonly listsLeases?: boolean;
+  /** Whether a query may return a list of leases or of their keys, which is not split into pages. */
+  readonly isWhole?: boolean;
   /** If the answer had to wait for memory, the size for which it was then admitted. */
   readonly admittedBytes?: number;
   /** Releases the memory that was reserved for the answer. */
@@ -101,7 +101,7 @@ export class Reads {
     const gate = read.gate ?? output;
     let admitted = read.admittedBytes ?? 0;
     const { store, leasedKeys } = this.#source.stateMachine;
-    const listBytes = read.listsLeases === true ? leaseListBytes(queryOf(read), leasedKeys) : 0;
+    const listBytes = read.isWhole === true ? leaseListBytes(queryOf(read), leasedKeys) : 0;
     // Use an estimate to avoid running a query whose answer would have to wait anyway. The estimate may be too low.
     if (admitted === 0 && read.isQuery && output?.isContended === true) {
       admitted = listBytes + copyCostOf(queryOf(read), store);

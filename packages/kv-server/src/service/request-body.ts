@@ -18,8 +18,16 @@ import { refusal } from './refusals.ts';
 export type BodyRequest =
   | { readonly op: 'refused'; readonly refusal: ErrorReply }
   | { readonly op: 'watch'; readonly watch: WatchRequest }
-  /** `usesOrder`: whether the transaction needs the sorted index. */
-  | { readonly op: 'transaction'; readonly transaction: Transaction; readonly usesOrder: boolean };
+  /**
+   * `usesOrder`: whether the transaction needs the sorted index. `isWhole`: whether it is a query that may return a
+   * list that is not split into pages.
+   */
+  | {
+      readonly op: 'transaction';
+      readonly transaction: Transaction;
+      readonly usesOrder: boolean;
+      readonly isWhole: boolean;
+    };
 
 export function readBody(
   op: 'txn' | 'query' | 'watch',
@@ -33,7 +41,12 @@ export function readBody(
     const transaction = decodeTransaction(body, limits, shape);
     if (op === 'query' && !isReadOnly(transaction))
       throw new WireError('invalid_request', 'a query cannot change anything; send a txn instead');
-    return { op: 'transaction', transaction, usesOrder: usesOrder(transaction) };
+    return {
+      op: 'transaction',
+      transaction,
+      usesOrder: usesOrder(transaction),
+      isWhole: op === 'query' && listsLeases(transaction),
+    };
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return { op: 'refused', refusal: refusal(error.code, error.message) };
@@ -41,7 +54,7 @@ export function readBody(
 }
 
 /** Whether a transaction may list the leases, or the keys of a lease. */
-export function listsLeases({ then, else: otherwise }: Transaction): boolean {
+function listsLeases({ then, else: otherwise }: Transaction): boolean {
   return then.some(isLeaseList) || otherwise.some(isLeaseList);
 }
 

@@ -1,11 +1,10 @@
 import type { KeyItem } from '@seaworthy/client/wire';
 
 import type { CompareRecords } from '../../machine/keys/record-list.ts';
-import type { KeyHistory } from '../../machine/keys/record-page.ts';
 import { SORT, TARGETS, type RangeRequest } from './messages.ts';
 
 /** Whether a range wants a key with these revisions. */
-export type Filter = (key: KeyHistory) => boolean;
+export type Filter = (key: Pick<KeyItem, 'createRevision' | 'modRevision'>) => boolean;
 
 /** One order, for the decoded keys of a single page and for the records of a longer range. */
 export interface Order {

@@ -89,7 +89,7 @@ export class RangeScan {
     await this.#step({ limit: 0 }, (action) =>
       // The scan ends when the budget of bytes is spent, so the list's entries stand in for bytes.
       scanRange(state, action, { ...STEP, bytes: list.length + list.room }, (location) => {
-        if (filter === null || filter(state.historyAt(location))) state.refer(list, location);
+        if (filter === null || filter(state.stateAt(location))) state.refer(list, location);
         return list.length;
       }),
     );
@@ -100,7 +100,7 @@ export class RangeScan {
     const state = this.#state;
     let matches = 0;
     const take = (location: RecordLocation): number => {
-      if (filter(state.historyAt(location))) matches++;
+      if (filter(state.stateAt(location))) matches++;
       return 0;
     };
     while (!this.isDone)

@@ -390,10 +390,6 @@ export class KeyValueStore {
     return this.#records.pageAt(location).itemAt(offsetOf(location), withValue);
   }
 
-  historyAt(location: RecordLocation): KeyHistory {
-    return this.#records.historyAt(location);
-  }
-
   /** Like {@link itemAt}, but appends a reference to the record to `list`. */
   refer(list: RecordList, location: RecordLocation): void {
     list.add(this.#records.pageAt(location), offsetOf(location));

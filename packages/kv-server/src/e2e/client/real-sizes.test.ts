@@ -2,7 +2,7 @@ import { connect } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
-import { startAlone } from '../testing/server-cluster.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 async function setUp() {
   const server = await startAlone({ memoryBytes: 64 * 2 ** 30 });

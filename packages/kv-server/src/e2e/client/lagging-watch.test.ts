@@ -1,7 +1,7 @@
 import { connect } from '@seaworthy/client';
 import { expect, it, onTestFinished } from 'vitest';
 
-import { startAlone } from '../testing/server-cluster.ts';
+import { startAlone } from '../../testing/server-cluster.ts';
 
 const CHANGES = 24;
 
