@@ -61,7 +61,7 @@ export type Reply =
  *
  * A refusal consists of the status 1, three zero bytes, and JSON up to the end. Integers are little-endian.
  */
-const ANSWER_HEADER_BYTES = 40;
+export const ANSWER_HEADER_BYTES = 40;
 const REFUSAL_HEADER_BYTES = 4;
 const VERSION_HIGH = 2 ** 32;
 const FLAG_SUCCEEDED = 1;

@@ -1,3 +1,4 @@
+import { liveBytes } from '@seaworthy/test-support';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
@@ -47,6 +48,33 @@ describe('the answers of a session', () => {
         expect([...answers.copy().entries()]).toEqual([...model]);
       }),
     );
+  });
+
+  it('give back the memory of answers that were acknowledged', async () => {
+    const before = await liveBytes();
+    const sessions = Array.from({ length: 50 }, () => {
+      const answers = new Answers(1, bytesIn);
+      for (let sequence = 1; sequence < 40_000; sequence += 4) answers.add(sequence, 0);
+      answers.raiseFloor(40_000);
+      return answers;
+    });
+    expect((await liveBytes()) - before).toBeLessThan(1_000_000);
+    expect(sessions.map(({ size }) => size)).toEqual(sessions.map(() => 0));
+  });
+
+  it('do not grow with the writes that follow an answer which is never acknowledged', async () => {
+    const answers = new Answers(1, bytesIn);
+    answers.add(4e9, 1);
+    const before = await liveBytes();
+    for (let sequence = 1; sequence < 500_000; sequence++) {
+      answers.add(sequence, 0);
+      answers.raiseFloor(sequence);
+    }
+    expect((await liveBytes()) - before).toBeLessThan(1_000_000);
+    expect([...answers.entries()]).toEqual([
+      [4e9, 1],
+      [499_999, 0],
+    ]);
   });
 
   it('cannot be added twice for one sequence number, or for a number below the floor', () => {

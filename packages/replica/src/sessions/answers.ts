@@ -1,6 +1,12 @@
 const MIN_SLOTS = 4;
 /** The ring grows only if roughly one in this many slots, or more, would be in use. */
 const SPARSEST = 4;
+/**
+ * The lists are rebuilt when they have more than this many places for each answer, beyond the spare places. Only the
+ * answers count towards the memory limit, so a session must not keep the space that it once needed.
+ */
+const MAX_PLACES_EACH = 16;
+const SPARE_PLACES = 128;
 
 /**
  * A session's answers by sequence number, in the order in which they were given. The sequence numbers are mostly
@@ -73,6 +79,7 @@ export class Answers<Remembered> {
       this.#order.splice(0, this.#firstInOrder);
       this.#firstInOrder = 0;
     }
+    if (this.#slots.length + this.#order.length > SPARE_PLACES + MAX_PLACES_EACH * this.#size) this.#shrink();
   }
 
   /** All answers with their sequence numbers, in the order in which they were given. */
@@ -87,6 +94,14 @@ export class Answers<Remembered> {
     const copy = new Answers(this.#floor, this.#bytesIn);
     for (const [sequence, answer] of this.entries()) copy.add(sequence, answer);
     return copy;
+  }
+
+  #shrink(): void {
+    const copy = this.copy();
+    this.#slots = copy.#slots;
+    this.#far = copy.#far;
+    this.#order = copy.#order;
+    this.#firstInOrder = 0;
   }
 
   #hasSlot(sequence: number): boolean {
