@@ -28,6 +28,13 @@ const MAX_ANSWER_BYTES = 256 * MIB;
 /** A quota of 0 would mean no limit, and a tiny quota would give a store that accepts no writes. */
 const MIN_QUOTA_BYTES = 4 * MIB;
 
+/** Users, roles and tokens may take this much without lowering the quota, so that a full store can be administered. */
+const ASSURED_ACCESS_BYTES = 8 * MIB;
+/** Beyond that, they take their memory from the quota, up to this share of it. */
+const ACCESS_SHARE = 1 / 2;
+/** The most that they may take on any node. They are objects, so they lengthen the pauses of the garbage collector. */
+export const MAX_ACCESS_BYTES: number = 128 * MIB;
+
 /** What a node keeps in memory besides the replicated state. */
 export interface NodeBuffers {
   readonly maxRequestMemoryBytes: number;
@@ -52,14 +59,30 @@ export function stateMemoryOf(memoryBytes: number, buffers: Partial<NodeBuffers>
   return Math.max(0, Math.floor(memoryBytes - RUNTIME_BYTES - maxRequestMemoryBytes - maxLogMemoryBytes));
 }
 
-/** Returns `settings` with the unset limits filled in, assuming that each member has `stateMemory`. */
-export function settingsWithin(stateMemory: number, settings: Settings): Settings {
+/**
+ * Returns `settings` with the unset limits filled in, assuming that each member has `stateMemory`, and that users, roles
+ * and tokens take `accessBytes`.
+ */
+export function settingsWithin(stateMemory: number, settings: Settings, accessBytes = 0): Settings {
   const { maxAnswerMemoryBytes = answerMemoryOf(stateMemory) } = settings;
   const fitting = Math.max(0, quotaThatFits(stateMemory, settings));
-  const pool = settings.historyBytes === undefined ? { historyPoolBytes: fitting } : {};
+  const whole = Math.max(minQuotaOf(stateMemory), fitting);
+  const taken = wholeMebibytes(
+    Math.min(whole * ACCESS_SHARE, Math.max(0, accessBytes - ASSURED_ACCESS_BYTES)),
+  );
+  const pool = settings.historyBytes === undefined ? { historyPoolBytes: Math.max(0, fitting - taken) } : {};
   const filled = { ...pool, ...settings, maxAnswerMemoryBytes };
   if (settings.quotaBytes !== undefined) return filled;
-  return { ...filled, quotaBytes: Math.max(minQuotaOf(stateMemory), fitting), quotaCountsOverhead: true };
+  return { ...filled, quotaBytes: whole - taken, quotaCountsOverhead: true };
+}
+
+/**
+ * The most memory that users, roles and tokens may take beside keys and leases of `storeBytes`. `wholeQuota` is the
+ * quota of a store that has no users, roles or tokens.
+ */
+export function accessLimitOf(wholeQuota: number, storeBytes: number): number {
+  const ofQuota = Math.max(0, Math.min(wholeQuota * ACCESS_SHARE, wholeQuota - storeBytes));
+  return Math.min(MAX_ACCESS_BYTES, ASSURED_ACCESS_BYTES + Math.floor(ofQuota));
 }
 
 /**

@@ -91,6 +91,7 @@ function observeService(registry: MetricRegistry, sources: MetricSources): void 
   gauge('live_bytes', 'Bytes of all keys and their values', () => stateMachine.liveBytes);
   gauge('quota_used_bytes', 'Bytes that count against the quota', () => stateMachine.store.quotaUsedBytes);
   gauge('quota_bytes', 'Limit of quota_used_bytes; 0 means no limit', () => stateMachine.quotaBytes);
+  gauge('access_bytes', 'Memory of users, roles and tokens', () => stateMachine.access.bytes);
   gauge('history_bytes', 'Bytes kept of earlier revisions', () => stateMachine.store.historyBytes);
   gauge('compacted_revision', 'Oldest revision that can be read', () => stateMachine.store.since);
   gauge('sessions', 'Open sessions', () => stateMachine.sessions);

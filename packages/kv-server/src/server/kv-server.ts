@@ -131,6 +131,7 @@ export class KvServer {
       tracer: this.#tracer ?? undefined,
       settings,
       fitSettings: memory === null ? undefined : (given) => memory.fit(given),
+      maxAccessBytes: memory === null ? undefined : () => memory.maxAccessBytes,
       onInternal: (error) =>
         options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       isReplaying: () =>

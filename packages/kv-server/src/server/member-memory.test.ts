@@ -23,6 +23,7 @@ interface Cluster {
   /** The memory of n1, the leader. */
   readonly own?: number;
   readonly usedMebibytes?: number;
+  readonly accessMebibytes?: number;
   readonly settings?: Settings;
 }
 
@@ -31,13 +32,18 @@ function memoryOf({
   current,
   own = large,
   usedMebibytes = 0,
+  accessMebibytes = 0,
   settings = INITIAL_SETTINGS,
 }: Cluster): MemberMemory {
   const ids = [own, ...others].map((_, position) => nodeId(`n${position + 1}`));
   return new MemberMemory({
     stateMemory: () => own,
     settings,
-    stateMachine: { settings: current, store: { bytesWithOverhead: usedMebibytes * MIB } },
+    stateMachine: {
+      settings: current,
+      access: { bytes: accessMebibytes * MIB },
+      store: { bytesWithOverhead: usedMebibytes * MIB },
+    },
     node: () => ({
       id: nodeId('n1'),
       status: () => ({ configuration: configuration(ids.slice(0, 3), ids.slice(3)) }) as NodeStatus,
@@ -113,5 +119,30 @@ describe('a member that is too small for the data', () => {
 
   it('lowers the quota if a majority of the voters is that small', () => {
     expect(fit({ ...three, others: [tiny, tiny] })).toEqual(within(tiny));
+  });
+});
+
+describe('users, roles and tokens', () => {
+  const cluster = { others: [large, small], current: within(small) };
+
+  it.each([
+    [8, 83],
+    [28, 63],
+    [500, 42],
+  ])('of %i MiB leave a quota of %i MiB', (accessMebibytes, quota) => {
+    const { quotaBytes, historyPoolBytes } = memoryOf({ ...cluster, accessMebibytes }).fit(INITIAL_SETTINGS);
+    expect([quotaBytes, historyPoolBytes]).toEqual([quota * MIB, quota * MIB]);
+  });
+
+  it.each([
+    [0, 49.5],
+    [73, 18],
+    [200, 8],
+  ])('beside keys of %i MiB may take %d MiB', (usedMebibytes, limit) => {
+    expect(memoryOf({ ...cluster, usedMebibytes }).maxAccessBytes).toBe(limit * MIB);
+  });
+
+  it('get no more room while the smallest member is down', () => {
+    expect(memoryOf({ ...cluster, others: [large, undefined] }).maxAccessBytes).toBe(49.5 * MIB);
   });
 });

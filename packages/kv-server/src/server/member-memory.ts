@@ -1,7 +1,7 @@
 import type { NodeId, RaftNode, Transport } from '@seaworthy/core';
 import { membersOf, roleOfUnstarted } from '@seaworthy/replica/internal';
 
-import { settingsWithin } from '../admission/memory-budget.ts';
+import { accessLimitOf, settingsWithin } from '../admission/memory-budget.ts';
 import type { Settings } from '../machine/entries/settings.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { MEMORY_FACT } from './memory-reports.ts';
@@ -19,6 +19,7 @@ export interface MemberMemoryOptions {
   /** The settings that this node is configured with. If they have no quota, it is derived from the members' memory. */
   readonly settings: Settings;
   readonly stateMachine: Pick<KvStateMachine, 'settings'> & {
+    readonly access: { readonly bytes: number };
     readonly store: { readonly bytesWithOverhead: number };
   };
   /** Both `node` and `transport` return null until the node has recovered. */
@@ -56,7 +57,7 @@ export class MemberMemory {
   /** `settings` with unset limits filled in. */
   fit(settings: Settings): Settings {
     const { counted, unmet } = this.#survey();
-    const fitted = settingsWithin(this.#leastOf(counted), settings);
+    const fitted = settingsWithin(this.#leastOf(counted), settings, this.#options.stateMachine.access.bytes);
     if (unmet.length === 0 && this.#options.node() !== null) return fitted;
     // A member whose memory is not known yet may be the smallest, and it must be able to rejoin. No limit is therefore
     // raised until its memory is known.
@@ -72,6 +73,17 @@ export class MemberMemory {
       quotaBytes: noHigher('quotaBytes'),
       maxAnswerMemoryBytes: noHigher('maxAnswerMemoryBytes'),
     };
+  }
+
+  /** The most memory that users, roles and tokens may take now. */
+  get maxAccessBytes(): number {
+    const { counted, unmet } = this.#survey();
+    const { settings, store } = this.#options.stateMachine;
+    // A member whose memory is not known yet may be the smallest, and the current quota allows for that member.
+    const current =
+      unmet.length > 0 && settings.quotaCountsOverhead === true ? settings.quotaBytes : undefined;
+    const wholeQuota = Math.min(this.#quotaOf(this.#leastOf(counted), 0), current ?? Infinity);
+    return accessLimitOf(wholeQuota, store.bytesWithOverhead);
   }
 
   /** The members whose memory determines the quota. The list is empty if an option sets the quota. */
@@ -137,9 +149,9 @@ export class MemberMemory {
     return sizes.length === 0 ? this.#options.stateMemory() : Math.min(...sizes);
   }
 
-  #quotaOf(stateMemory: number): number {
+  #quotaOf(stateMemory: number, accessBytes = this.#options.stateMachine.access.bytes): number {
     const { quotaBytes: _fixed, ...settings } = this.#options.settings;
-    return settingsWithin(stateMemory, settings).quotaBytes ?? 0;
+    return settingsWithin(stateMemory, settings, accessBytes).quotaBytes ?? 0;
   }
 
   #describe(quotaBytes: number): string {

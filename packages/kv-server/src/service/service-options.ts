@@ -21,6 +21,8 @@ export interface KvServiceOptions {
   readonly settings: Settings;
   /** Fills in the limits that depend on the current members. Default: `settings` apply unchanged. */
   readonly fitSettings?: ((settings: Settings) => Settings) | undefined;
+  /** @internal The most memory that users, roles and tokens may take now. Default 128 MiB. */
+  readonly maxAccessBytes?: (() => number) | undefined;
   readonly findUrl: FindUrl;
   /** By default everything is allowed. */
   readonly authorise?: Authorise;
@@ -74,6 +76,7 @@ export const OPTION_NAMES: OptionNames<KvServiceOptions> = {
   limits: true,
   settings: true,
   fitSettings: true,
+  maxAccessBytes: true,
   findUrl: true,
   authorise: true,
   takesCertificates: true,

@@ -1,7 +1,9 @@
 import { ROOT } from '../../machine/access/access.ts';
-import { isSameRange, type PermissionText } from '../../machine/access/changes.ts';
+import type { PermissionText } from '../../machine/access/changes.ts';
+import { byStart, Permission } from '../../machine/access/permission.ts';
 import type { Accounts, BcryptHash } from '../../service/auth/accounts.ts';
 import { whyUnusable } from '../../service/auth/bcrypt.ts';
+import { LazyList, type List } from '../grpc/lazy-list.ts';
 import type { Message } from '../grpc/message-type.ts';
 import { unary, type CallContext, type Method } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -186,9 +188,10 @@ class EtcdAuth {
     return this.#user(name).roles;
   }
 
-  async users({ caller }: CallContext): Promise<readonly string[]> {
+  async users({ caller, gate }: CallContext): Promise<readonly string[]> {
     await this.#store.service.privileges.catchUp();
-    return (await this.#accounts.users(caller)).map(({ name }) => name);
+    await gate?.beginList();
+    return Array.from(await this.#accounts.users(caller), ({ name }) => name);
   }
 
   async grantRole(name: string, role: string, { caller }: CallContext): Promise<void> {
@@ -205,9 +208,10 @@ class EtcdAuth {
     await this.#accounts.setOne(caller, { do: 'set-user-role', name, role, has: false });
   }
 
-  async roles({ caller }: CallContext): Promise<readonly string[]> {
+  async roles({ caller, gate }: CallContext): Promise<readonly string[]> {
     await this.#store.service.privileges.catchUp();
-    const names = (await this.#accounts.roles(caller)).map(({ name }) => name);
+    await gate?.beginList();
+    const names = Array.from(await this.#accounts.roles(caller), ({ name }) => name);
     return this.#isRootSeen ? [...names, ROOT].sort() : names;
   }
 
@@ -233,16 +237,20 @@ class EtcdAuth {
         await this.#accounts.setOne(caller, { do: 'set-user-role', name: user, role: ROOT, has: false });
   }
 
-  async permissionsOf(name: string, { caller }: CallContext): Promise<readonly messages.Permission[]> {
+  async permissionsOf(name: string, { caller, gate }: CallContext): Promise<List<messages.Permission>> {
     const { privileges } = this.#store.service;
     await privileges.catchUp();
+    await gate?.beginList();
     const user = await privileges.userOf(caller);
     const isOwn = user !== null && this.#store.machine.access.users.get(user)?.roles.includes(name) === true;
     if (!isOwn) await privileges.requireRoot(caller, 'show-role', true);
     const permissions = this.#role(name);
-    return (name === ROOT ? [EVERYTHING] : permissions)
-      .map(permissionOf)
-      .sort((a, b) => Buffer.compare(a.key ?? NOTHING, b.key ?? NOTHING));
+    if (name === ROOT) return [permissionOf(EVERYTHING)];
+    const sorted = permissions.toSorted(byStart);
+    // A role may take many megabytes, so its keys are copied only as the client reads them.
+    return sorted.length === 0
+      ? []
+      : new LazyList(sorted.length, (at) => permissionOf(sorted[at] as Permission));
   }
 
   async grant(name: string, wanted: messages.Permission | undefined, { caller }: CallContext): Promise<void> {
@@ -254,10 +262,10 @@ class EtcdAuth {
 
   async revoke(name: string, key: Uint8Array, end: Uint8Array, { caller }: CallContext): Promise<void> {
     await this.#mayChange(caller);
-    const range = rangeTextOf(key, end);
-    if (!this.#role(name).some((each) => isSameRange(each, range)))
+    const permission = { ...rangeTextOf(key, end), read: false, write: false };
+    const revoked = new Permission(permission);
+    if (!this.#role(name).some((each) => each.hasRangeOf(revoked)))
       throw etcdError('failedPrecondition', 'permission is not granted to the role');
-    const permission = { ...range, read: false, write: false };
     await this.#accounts.setOne(caller, { do: 'set-permission', name, permission });
   }
 
@@ -282,9 +290,10 @@ class EtcdAuth {
     return user;
   }
 
-  #role(name: string): readonly PermissionText[] {
+  #role(name: string): readonly Permission[] {
     const permissions =
-      this.#store.machine.access.roles.get(name) ?? (name === ROOT && this.#isRootSeen ? [] : undefined);
+      this.#store.machine.access.roles.get(name)?.permissions ??
+      (name === ROOT && this.#isRootSeen ? [] : undefined);
     if (permissions === undefined) throw etcdError('failedPrecondition', 'role name not found');
     return permissions;
   }

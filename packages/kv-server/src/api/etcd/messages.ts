@@ -355,7 +355,7 @@ export type Permission = Draft<typeof permission.fields>;
 export const roleRequest = new MessageType({ role: string(1) });
 export const roleGetResponse = new MessageType({
   header: message(1, header),
-  perm: list(message(2, permission)),
+  perm: longList(message(2, permission)),
 });
 export const roleGrantRequest = new MessageType({ name: string(1), perm: message(2, permission) });
 export const roleRevokeRequest = new MessageType({ role: string(1), key: bytes(2), range_end: bytes(3) });

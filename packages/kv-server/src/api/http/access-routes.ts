@@ -4,15 +4,18 @@ import type { Context } from 'hono';
 import type { z } from 'zod';
 
 import type { RequestMemory } from '../../admission/request-memory.ts';
+import { Semaphore } from '../../admission/semaphore.ts';
 import type { PermissionText } from '../../machine/access/changes.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Caller } from '../../service/auth/caller.ts';
 import { checked, parseJson } from '../shared/input.ts';
+import { listText } from '../shared/json-text.ts';
 import { rangeOf, refuseBoth } from '../shared/key-range.ts';
 import { fromBytes, toBytes } from '../shared/values.ts';
 import * as schemas from './access-schemas.ts';
 import { callerIn, refused } from './dispatch.ts';
 import { HttpError, type HttpErrorCode } from './http-error.ts';
+import { jsonResponse } from './json-response.ts';
 import { readBody } from './read-body.ts';
 import type { Router } from './router.ts';
 
@@ -39,15 +42,25 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     answer: (caller: Caller, context: Context) => Promise<unknown>,
   ): void =>
     router.add({ method, path, summary, errors, ...details }, async (context) =>
-      Response.json(await answer(callerIn(context), context).catch(refused)),
+      jsonResponse(await answer(callerIn(context), context).catch(refused), (bytes) =>
+        memory.throttle(bytes),
+      ),
     );
-  const read = async <Schema extends z.ZodType>(
+  // A parsed body takes several times the memory that was reserved for its bytes, so large bodies take turns.
+  const parsed = Semaphore.of(() => MAX_BODY_BYTES);
+  const withBody = async <Schema extends z.ZodType, Result>(
     context: Context,
     schema: Schema,
-  ): Promise<z.infer<Schema>> => {
+    act: (body: z.infer<Schema>) => Promise<Result>,
+  ): Promise<Result> => {
     const body = await readBody(context, MAX_BODY_BYTES, memory);
-    body.free();
-    return checked(schema, parseJson(body.bytes), 'body');
+    await parsed.acquire(body.bytes.length);
+    try {
+      return await act(checked(schema, parseJson(body.bytes), 'body'));
+    } finally {
+      parsed.release(body.bytes.length);
+      body.free();
+    }
   };
   const body = (schema: z.ZodType): Pick<RouteConfig, 'request'> => ({
     request: { body: { required: true, content: { 'application/json': { schema } } } },
@@ -68,13 +81,16 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     CHANGE_ERRORS,
     { ...body(schemas.accessBody), ...ok(schemas.accessAnswer) },
     async (caller, context) => {
-      const { enabled, strict } = await read(context, schemas.accessBody);
-      await accounts.enable(caller, enabled, strict);
+      await withBody(context, schemas.accessBody, ({ enabled, strict }) =>
+        accounts.enable(caller, enabled, strict),
+      );
       return await show(caller);
     },
   );
 
-  const users = async (caller: Caller): Promise<unknown> => ({ users: await accounts.users(caller) });
+  const users = async (caller: Caller): Promise<unknown> => ({
+    users: listText(await accounts.users(caller), (user) => user),
+  });
   route('get', '/v1/users', 'List the users', ACCESS_ERRORS, ok(schemas.userList), users);
   route(
     'post',
@@ -83,7 +99,7 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     [...CHANGE_ERRORS, 'already_exists', 'user_not_found', 'role_not_found'],
     { ...body(schemas.userBody), ...ok(DONE) },
     async (caller, context) => {
-      await accounts.setUser(caller, await read(context, schemas.userBody));
+      await withBody(context, schemas.userBody, (user) => accounts.setUser(caller, user));
       return SUCCEEDED;
     },
   );
@@ -100,8 +116,8 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
   );
 
   route('get', '/v1/roles', 'List the roles', ACCESS_ERRORS, ok(schemas.roleList), async (caller) => ({
-    roles: (await accounts.roles(caller)).map(({ name, permissions }) => {
-      return { name, permissions: permissions.map(permissionOut) };
+    roles: listText(await accounts.roles(caller), ({ name, permissions }) => {
+      return { name, permissions: listText(permissions, permissionOut) };
     }),
   }));
   route(
@@ -111,8 +127,9 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     [...CHANGE_ERRORS, 'already_exists', 'role_not_found'],
     { ...body(schemas.roleBody), ...ok(DONE) },
     async (caller, context) => {
-      const { permissions, ...role } = await read(context, schemas.roleBody);
-      await accounts.setRole(caller, { ...role, permissions: permissions.map(permissionIn) });
+      await withBody(context, schemas.roleBody, ({ permissions, ...role }) =>
+        accounts.setRole(caller, { ...role, permissions: permissions.map(permissionIn) }),
+      );
       return SUCCEEDED;
     },
   );
@@ -128,7 +145,9 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     },
   );
 
-  const tokens = async (caller: Caller): Promise<unknown> => ({ tokens: await accounts.tokens(caller) });
+  const tokens = async (caller: Caller): Promise<unknown> => ({
+    tokens: listText(await accounts.tokens(caller), (token) => token),
+  });
   route('get', '/v1/tokens', 'List the tokens', ACCESS_ERRORS, ok(schemas.tokenList), tokens);
   route(
     'post',
@@ -136,7 +155,8 @@ export function addAccessRoutes(router: Router, accounts: Accounts, memory: Requ
     'Create a token that authenticates as a user',
     [...CHANGE_ERRORS, 'user_not_found'],
     { ...body(schemas.tokenBody), ...ok(schemas.tokenAnswer) },
-    async (caller, context) => await accounts.createToken(caller, await read(context, schemas.tokenBody)),
+    async (caller, context) =>
+      await withBody(context, schemas.tokenBody, (token) => accounts.createToken(caller, token)),
   );
   route(
     'delete',

@@ -2,16 +2,11 @@ import { z } from 'zod';
 
 import { rulesAt, type LevelRules } from '../level-rules.ts';
 import { Refused } from '../refused.ts';
-import {
-  isSameRange,
-  MAX_PERMISSIONS,
-  MAX_ROLES,
-  permission,
-  permissionOf,
-  type AccessChange,
-  type PermissionText,
-} from './changes.ts';
+import { MAX_PERMISSIONS, MAX_ROLES, type AccessChange } from './changes.ts';
+import { Permission } from './permission.ts';
 import { Rights } from './rights.ts';
+import { Role } from './role.ts';
+import { bytesAddedBy, bytesOfRole, bytesOfUser } from './sizes.ts';
 import { Tokens, type Token } from './tokens.ts';
 
 /** The built-in role that allows everything. Its permissions cannot be changed. */
@@ -29,7 +24,7 @@ const state = z.strictObject({
   isStrict: z.literal(true).optional(),
   revision: z.int(),
   users: named(z.strictObject({ password: z.string().nullable(), roles: z.array(z.string()) })),
-  roles: named(z.array(permission)),
+  roles: named(z.array(z.instanceof(Permission)).readonly()),
   tokens: named(
     z.strictObject({
       user: z.string(),
@@ -41,7 +36,7 @@ const state = z.strictObject({
   ),
 });
 
-/** The access state as stored in a snapshot. */
+/** The access state as stored in a snapshot. It shares its users, permissions and tokens, which never change. */
 export type CapturedAccess = z.infer<typeof state>;
 
 /**
@@ -50,6 +45,9 @@ export type CapturedAccess = z.infer<typeof state>;
  */
 const MAX_NAMES = 10_000;
 
+const EVERYTHING = new Rights(true, []);
+const NO_ROLE = new Role([]);
+
 /** Role-based access control: users, roles and tokens. Until it is enabled, every request is allowed. */
 export class Access {
   #isOn = false;
@@ -57,12 +55,11 @@ export class Access {
   /** The number of changes so far. */
   #revision = 0;
   readonly #users = new Map<string, User>();
-  readonly #roles = new Map<string, PermissionText[]>();
-  /** The names of the users who have each role. */
-  readonly #holders = new Map<string, Set<string>>();
+  readonly #roles = new Map<string, Role>();
+  readonly #roots = new Set<string>();
   readonly #tokens = new Tokens();
-  /** A cache of each user's effective rights, cleared when a user or role changes. */
-  readonly #rights = new Map<string, Rights>();
+  /** The memory that the users and roles take. */
+  #bytes = 0;
   /** The limit on the number of users, roles, tokens and logins that applies to the change being applied. */
   #maxNames = MAX_NAMES;
 
@@ -74,7 +71,7 @@ export class Access {
     access.#isStrict = isStrict;
     access.#revision = revision;
     for (const [name, user] of users) access.#putUser(name, user);
-    for (const [name, permissions] of roles) access.#roles.set(name, permissions);
+    for (const [name, permissions] of roles) access.#putRole(name, permissions);
     for (const [id, token] of tokens) access.#tokens.add(id, token);
     return access;
   }
@@ -88,7 +85,7 @@ export class Access {
       ...(this.#isStrict && { isStrict: true }),
       revision: this.#revision,
       users: sorted(this.#users),
-      roles: sorted(this.#roles),
+      roles: sorted(this.#roles).map(([name, { permissions }]) => [name, permissions]),
       tokens: sorted(this.tokens),
     };
   }
@@ -110,7 +107,7 @@ export class Access {
     return this.#users;
   }
 
-  get roles(): ReadonlyMap<string, readonly PermissionText[]> {
+  get roles(): ReadonlyMap<string, Role> {
     return this.#roles;
   }
 
@@ -120,7 +117,7 @@ export class Access {
 
   /** @internal The names of the users with the role root. */
   get roots(): ReadonlySet<string> {
-    return this.#holders.get(ROOT) ?? new Set();
+    return this.#roots;
   }
 
   /** @internal The ids of a user's tokens, without the logins. */
@@ -128,16 +125,37 @@ export class Access {
     return this.#tokens.of(user);
   }
 
-  /** The rights of a user, or null if there is no such user. */
+  /** @internal The memory that users, roles and tokens take. */
+  get bytes(): number {
+    return this.#bytes + this.#tokens.bytes;
+  }
+
+  /** @internal By how much a change would raise {@link bytes}. It is at most 0 for a change that only removes or revokes. */
+  growthBy(change: AccessChange): number {
+    const added = bytesAddedBy(change);
+    if (change.do === 'set-role') return added - this.#bytesOfRole(change.name);
+    if (change.do === 'set-user') {
+      const isSameSize = change.roles === undefined && this.#users.has(change.name);
+      return isSameSize ? 0 : added - this.#bytesOfUser(change.name);
+    }
+    if (change.do === 'set-user-role')
+      return this.#users.get(change.name)?.roles.includes(change.role) === true ? 0 : added;
+    if (change.do !== 'set-permission') return added;
+    const wanted = new Permission(change.permission);
+    return this.#roles.get(change.name)?.permissions.some((each) => each.hasRangeOf(wanted)) === true
+      ? 0
+      : added;
+  }
+
+  /** The rights of a user, or null if there is no such user. Use them for one request only. */
   rightsOf(name: string): Rights | null {
-    const known = this.#rights.get(name);
-    if (known !== undefined) return known;
     const user = this.#users.get(name);
     if (user === undefined) return null;
-    const permissions = user.roles.flatMap((role) => this.#roles.get(role) ?? []);
-    const rights = new Rights(user.roles.includes(ROOT), permissions.map(permissionOf));
-    this.#rights.set(name, rights);
-    return rights;
+    if (this.#roots.has(name)) return EVERYTHING;
+    return new Rights(
+      false,
+      user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE),
+    );
   }
 
   /** Applies a change at the log time `now`, or throws {@link Refused}. */
@@ -151,7 +169,6 @@ export class Access {
     const rules = rulesAt(level);
     if (rules.marksLogins && !rules.sharesLoginsFairly && change.do === 'add-token')
       this.#evictTokens(now, rules);
-    if (change.do !== 'add-token' && change.do !== 'delete-token') this.#rights.clear();
     this.#make(change, now, rules);
     this.#dropExpired(now, rules);
     this.#revision++;
@@ -214,20 +231,24 @@ export class Access {
         return this.#setUser({ do: 'set-user', name, when: 'there', roles });
       }
       case 'set-permission':
-        return this.#setPermission(change.name, change.permission);
+        return this.#setPermission(change.name, new Permission(change.permission));
       case 'set-role':
-        return this.#setRole(change);
+        return this.#setRole(
+          change.name,
+          change.when,
+          change.permissions.map((each) => new Permission(each)),
+        );
       case 'delete-role': {
         // The role root may exist here as an ordinary role, because etcd's clients create it explicitly. Deleting it
         // would revoke it from every user, so that is refused while access control is on.
         if (change.name === ROOT && this.#isOn) requireRoot(0);
-        if (!this.#roles.delete(change.name))
+        if (!this.#roles.has(change.name))
           throw new Refused('role_not_found', `there is no role ${change.name} that could be deleted`);
-        for (const name of [...(this.#holders.get(change.name) ?? [])]) {
-          const user = this.#users.get(name) as User;
-          this.#putUser(name, { ...user, roles: user.roles.filter((role) => role !== change.name) });
+        this.#putRole(change.name, null);
+        for (const [name, user] of this.#users) {
+          const at = user.roles.indexOf(change.name);
+          if (at >= 0) this.#putUser(name, { ...user, roles: user.roles.toSpliced(at, 1) });
         }
-        this.#holders.delete(change.name);
         return;
       }
       case 'add-token':
@@ -274,29 +295,49 @@ export class Access {
     this.#tokens.add(id, password === undefined ? token : { ...token, isLogin: true });
   }
 
-  #setPermission(name: string, wanted: PermissionText): void {
-    const permissions = (this.#roles.get(name) ?? []).filter((each) => !isSameRange(each, wanted));
-    if ((wanted.read || wanted.write) && permissions.push(wanted) > MAX_PERMISSIONS)
+  #setPermission(name: string, wanted: Permission): void {
+    const others = this.#roles.get(name)?.permissions.filter((each) => !each.hasRangeOf(wanted)) ?? [];
+    const added = wanted.read || wanted.write ? [wanted] : [];
+    if (added.length > 0 && others.length >= MAX_PERMISSIONS)
       throw new Refused('invalid_request', `a role has at most ${MAX_PERMISSIONS} permissions`);
-    this.#setRole({ do: 'set-role', name, when: name === ROOT ? undefined : 'there', permissions });
+    this.#setRole(name, name === ROOT ? undefined : 'there', others.concat(added));
   }
 
-  #setRole({ name, when, permissions }: Extract<AccessChange, { do: 'set-role' }>): void {
+  #setRole(name: string, when: 'new' | 'there' | undefined, permissions: readonly Permission[]): void {
     if (when === 'new' && this.#roles.has(name))
       throw new Refused('already_exists', `the role ${name} exists already`);
     if (when === 'there' && !this.#roles.has(name))
       throw new Refused('role_not_found', `there is no role ${name}`);
     this.#checkCapacity(this.#roles, name);
-    this.#roles.set(name, permissions);
+    this.#putRole(name, permissions);
+  }
+
+  /** Stores a role, or deletes the role if `permissions` is null. */
+  #putRole(name: string, permissions: readonly Permission[] | null): void {
+    this.#bytes -= this.#bytesOfRole(name);
+    if (permissions === null) this.#roles.delete(name);
+    else this.#roles.set(name, new Role(permissions));
+    this.#bytes += this.#bytesOfRole(name);
   }
 
   /** Stores a user, or deletes the user if `user` is null. */
   #putUser(name: string, user: User | null): void {
-    for (const role of this.#users.get(name)?.roles ?? []) this.#holders.get(role)?.delete(name);
-    for (const role of user?.roles ?? [])
-      this.#holders.set(role, (this.#holders.get(role) ?? new Set<string>()).add(name));
+    this.#bytes -= this.#bytesOfUser(name);
     if (user === null) this.#users.delete(name);
     else this.#users.set(name, user);
+    this.#bytes += this.#bytesOfUser(name);
+    if (user?.roles.includes(ROOT) === true) this.#roots.add(name);
+    else this.#roots.delete(name);
+  }
+
+  #bytesOfRole(name: string): number {
+    const role = this.#roles.get(name);
+    return role === undefined ? 0 : bytesOfRole(name, role.permissions);
+  }
+
+  #bytesOfUser(name: string): number {
+    const user = this.#users.get(name);
+    return user === undefined ? 0 : bytesOfUser(name, user.roles);
   }
 
   #checkCapacity(names: ReadonlyMap<string, unknown>, name: string, count = names.size): void {

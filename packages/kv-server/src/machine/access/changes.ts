@@ -1,11 +1,10 @@
-import { COMMAND_HEADER_BYTES, type KeyRange } from '@seaworthy/client/wire';
+import { COMMAND_HEADER_BYTES } from '@seaworthy/client/wire';
 import { z } from 'zod';
 
 import { NEWEST_LEVEL } from '../entries/level.ts';
 import { rulesAt } from '../level-rules.ts';
 
 import { alarmSchema } from '../alarms.ts';
-import type { Permission } from './rights.ts';
 
 /** The most roles that one user can have. */
 export const MAX_ROLES = 1_000;
@@ -174,15 +173,3 @@ export function decodeAccess(
 }
 
 export type RangeText = Pick<PermissionText, 'key' | 'end'>;
-
-export function isSameRange(a: RangeText, b: RangeText): boolean {
-  return a.key === b.key && a.end === b.end;
-}
-
-export function permissionOf({ key, end, read, write }: PermissionText): Permission {
-  const range: KeyRange = {
-    key: Buffer.from(key, 'base64'),
-    end: end === null ? null : Buffer.from(end, 'base64'),
-  };
-  return { range, read, write };
-}

@@ -8,7 +8,8 @@ import {
 } from '@seaworthy/client/wire';
 
 import type { Leases } from '../leases/leases.ts';
-import type { Right, Rights } from './rights.ts';
+import type { Rights } from './rights.ts';
+import type { Right } from './role.ts';
 
 /** A right that an operation needs on all keys of a range, of a lease or of all leases; or the role root. */
 export type Need =

@@ -1,37 +1,27 @@
 import type { KeyRange } from '@seaworthy/client/wire';
 
-import { keyToString } from '../bytes.ts';
+import type { Key } from './coverage.ts';
+import { intervalOf } from './permission.ts';
+import { Role, type Right } from './role.ts';
 
-export type Right = 'read' | 'write';
+/** Merging costs about as much for each permission as this many searches in a role. */
+const SEARCHES_PER_MERGED = 8;
 
-/** What a role may do with a range of keys. */
-export interface Permission {
-  readonly range: KeyRange;
-  readonly read: boolean;
-  readonly write: boolean;
-}
-
-/** A half-open key range; `to` is null if unbounded. Both strings have one character per byte. */
-interface Interval {
-  readonly from: string;
-  readonly to: string | null;
-}
-
-/** A key, either as bytes or as a string with one character per byte. */
-type Key = Uint8Array | string;
-
-/** A user's effective rights. A check uses binary search, because every replica checks every write. */
+/**
+ * A user's effective rights, for the checks of one request. They search the user's roles one by one, because a merged
+ * index for each user, or for each combination of roles, would take far more memory than the roles do.
+ */
 export class Rights {
   /** Whether everything is allowed. */
   readonly isRoot: boolean;
-  /** The allowed intervals for each right. They are sorted, and never touch or overlap. */
-  readonly #intervals: Readonly<Record<Right, readonly Interval[]>>;
+  #roles: readonly Role[];
+  #searches = 0;
+  /** The number of searches after which the roles are merged; 0 until a second key is checked. */
+  #mergeAfter = 0;
 
-  constructor(isRoot: boolean, permissions: readonly Permission[]) {
+  constructor(isRoot: boolean, roles: readonly Role[]) {
     this.isRoot = isRoot;
-    const of = (right: Right): readonly Interval[] =>
-      merge(permissions.filter((permission) => permission[right]).map(({ range }) => intervalOf(range)));
-    this.#intervals = { read: of('read'), write: of('write') };
+    this.#roles = roles;
   }
 
   /** Whether the right holds for every key of the range, including keys that do not exist. */
@@ -39,65 +29,48 @@ export class Rights {
     if (range.end === null) return this.hasKey(right, range.key);
     if (this.isRoot) return true;
     const { from, to } = intervalOf(range);
-    const allowed = lastFrom(this.#intervals[right], from);
-    return allowed !== undefined && !endsBefore(allowed, to);
+    // The range may span permissions of several roles, so each step continues where the previous one ended.
+    for (let reached = this.#endFrom(right, from); reached !== undefined;) {
+      if (reached === null || (to !== null && to <= reached)) return true;
+      const next = this.#endFrom(right, reached);
+      if (next === reached) return false;
+      reached = next;
+    }
+    return false;
   }
 
   /** {@link has} for a single key. */
   hasKey(right: Right, key: Key): boolean {
     if (this.isRoot) return true;
-    const allowed = lastFrom(this.#intervals[right], key);
-    return allowed !== undefined && (allowed.to === null || !isAtMost(allowed.to, key));
+    for (const role of this.#rolesToSearch()) if (role.coverageOf(right).has(key)) return true;
+    return false;
   }
-}
 
-function intervalOf({ key, end }: KeyRange): Interval {
-  const from = keyToString(key);
-  // The key that directly follows a key is that key with a zero byte appended.
-  if (end === null) return { from, to: `${from}\0` };
-  return { from, to: end.length === 0 ? null : keyToString(end) };
-}
-
-function endsBefore({ to }: Interval, end: string | null): boolean {
-  return to !== null && (end === null || to < end);
-}
-
-/**
- * Whether `bound` is at most `key`. The bytes are compared directly, because converting the key to a string would cost
- * half as much as the put itself.
- */
-function isAtMost(bound: string, key: Key): boolean {
-  if (typeof key === 'string') return bound <= key;
-  const common = Math.min(bound.length, key.length);
-  for (let at = 0; at < common; at++) {
-    const difference = bound.charCodeAt(at) - (key[at] as number);
-    if (difference !== 0) return difference < 0;
+  /** The furthest `Coverage.endFrom` of all roles. */
+  #endFrom(right: Right, key: string): string | null | undefined {
+    let furthest: string | undefined;
+    for (const role of this.#rolesToSearch()) {
+      const end = role.coverageOf(right).endFrom(key);
+      if (end === null) return null;
+      if (end !== undefined && (furthest === undefined || end > furthest)) furthest = end;
+    }
+    return furthest;
   }
-  return bound.length <= key.length;
-}
 
-/** The last interval that begins at or before `key`. */
-function lastFrom(intervals: readonly Interval[], key: Key): Interval | undefined {
-  let low = 0;
-  let high = intervals.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isAtMost((intervals[middle] as Interval).from, key)) low = middle + 1;
-    else high = middle;
+  /**
+   * Merges the roles once the searches have cost as much as merging does. Otherwise a request that checks all keys of a
+   * large lease against a thousand roles would stall every replica.
+   */
+  #rolesToSearch(): readonly Role[] {
+    const roles = this.#roles;
+    if (roles.length <= 1) return roles;
+    if (this.#searches > 0) {
+      this.#mergeAfter ||=
+        SEARCHES_PER_MERGED * roles.reduce((sum, role) => sum + role.permissions.length, 0);
+      if (this.#searches > this.#mergeAfter)
+        this.#roles = [new Role(roles.flatMap((role) => role.permissions))];
+    }
+    this.#searches += roles.length;
+    return this.#roles;
   }
-  return low === 0 ? undefined : intervals[low - 1];
-}
-
-/**
- * Merges adjacent and overlapping intervals, as a range may span several permissions. Drops empty intervals.
- */
-function merge(intervals: readonly Interval[]): readonly Interval[] {
-  const merged: Interval[] = [];
-  const filled = intervals.filter(({ from, to }) => to === null || from < to);
-  for (const next of filled.sort((a, b) => (a.from < b.from ? -1 : a.from > b.from ? 1 : 0))) {
-    const last = merged.at(-1);
-    if (last === undefined || (last.to !== null && last.to < next.from)) merged.push(next);
-    else if (endsBefore(last, next.to)) merged[merged.length - 1] = { from: last.from, to: next.to };
-  }
-  return merged;
 }

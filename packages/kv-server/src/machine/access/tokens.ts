@@ -1,3 +1,5 @@
+import { bytesOfToken } from './sizes.ts';
+
 /** A bearer token that authenticates a user. */
 export interface Token {
   readonly user: string;
@@ -20,6 +22,7 @@ export class Tokens {
   /** The ids of each user's other tokens. */
   readonly #others = new Map<string, Set<string>>();
   #loginCount = 0;
+  #bytes = 0;
   /** No token other than a login expires before this log time. */
   #nextExpiry = Infinity;
 
@@ -31,9 +34,15 @@ export class Tokens {
     return this.#loginCount;
   }
 
+  /** The memory that the tokens take. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   add(id: string, token: Token): void {
     this.delete(id);
     this.#all.set(id, token);
+    this.#bytes += bytesOfToken(id, token);
     if (token.isLogin !== true) {
       this.#others.set(token.user, (this.#others.get(token.user) ?? new Set<string>()).add(id));
       this.#nextExpiry = Math.min(this.#nextExpiry, token.endsAt ?? Infinity);
@@ -47,12 +56,14 @@ export class Tokens {
 
   delete(id: string): boolean {
     const token = this.#all.get(id);
-    if (token?.isLogin === true) {
+    if (token === undefined) return false;
+    this.#bytes -= bytesOfToken(id, token);
+    if (token.isLogin === true) {
       const logins = this.#logins.get(token.user) as string[];
       logins.splice(this.#positionIn(logins, id), 1);
       if (logins.length === 0) this.#logins.delete(token.user);
       this.#loginCount--;
-    } else if (token !== undefined) {
+    } else {
       const others = this.#others.get(token.user) as Set<string>;
       others.delete(id);
       if (others.size === 0) this.#others.delete(token.user);

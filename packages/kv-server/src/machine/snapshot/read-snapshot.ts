@@ -2,6 +2,7 @@ import { loggedLeaseId, loggedLeaseTime, type Reply } from '@seaworthy/client/wi
 import { Session } from '@seaworthy/replica/internal';
 
 import type { HashSecret } from '../keys/key-hash.ts';
+import { HeaderReader } from './header-reader.ts';
 import { decodeStoredReply } from './stored-replies.ts';
 import type { HistoryCheckpoint } from '../keys/history-marks.ts';
 import { KeyValueStore } from '../keys/key-value-store.ts';
@@ -61,41 +62,45 @@ export async function readSnapshot(
   secret: HashSecret,
   spareBytes?: number,
 ): Promise<RestoredState> {
-  const reader = new RecordReader();
-  let state: Restoring | null = null;
+  const header = new HeaderReader();
+  let reading: { readonly state: Restoring; readonly reader: RecordReader } | null = null;
   for await (const chunk of chunks) {
-    for (const { type, body } of reader.push(chunk)) {
-      if (state === null) {
-        state = readHeader(type, body, new RecordPages(spareBytes), secret);
-        continue;
-      }
+    const rest = reading === null ? header.push(chunk) : chunk;
+    if (rest === null) continue;
+    reading ??= {
+      state: readHeader(header.takeFields(), new RecordPages(spareBytes), secret),
+      reader: new RecordReader(header.checksum),
+    };
+    const { state, reader } = reading;
+    for (const { type, body } of reader.push(rest)) {
       if (state.complete) throw new SnapshotError('the snapshot goes on after its end');
       if (type === RECORD.end) readEnd(state, body, reader.checksum);
       else readRecord(state, type, body);
     }
   }
-  reader.end();
-  if (state?.complete !== true) throw new SnapshotError('the snapshot ends before its end record');
-  return state;
+  reading?.reader.end();
+  if (reading?.state.complete !== true) throw new SnapshotError('the snapshot ends before its end record');
+  return reading.state;
 }
 
 /**
  * Reads only the header of a snapshot, and returns its revision. Throws {@link SnapshotError} if the header is invalid.
  */
 export async function readRevision(chunks: AsyncIterable<Uint8Array>): Promise<number> {
-  const reader = new RecordReader();
+  const header = new HeaderReader();
   for await (const chunk of chunks)
-    for (const { type, body } of reader.push(chunk))
-      return readHeader(type, body, new RecordPages(), [0, 0]).store.revision;
+    if (header.push(chunk) !== null)
+      return readHeader(header.takeFields(), new RecordPages(), [0, 0]).store.revision;
   throw new SnapshotError('the snapshot has no header');
 }
 
-function readHeader(type: number, body: Buffer, records: RecordPages, secret: HashSecret): Restoring {
-  if (type !== RECORD.header) throw new SnapshotError(`the snapshot begins with a record of type ${type}`);
-  let fields: Record<string, unknown>;
+function readHeader(
+  fields: Readonly<Record<string, unknown>>,
+  records: RecordPages,
+  secret: HashSecret,
+): Restoring {
   let settings: Settings;
   try {
-    fields = JSON.parse(body.toString('utf8')) as Record<string, unknown>;
     if (fields['format'] !== FORMAT) throw new SnapshotError(`the format is ${String(fields['format'])}`);
     if (fields['version'] !== 1 && fields['version'] !== FORMAT_VERSION)
       throw new SnapshotError(

@@ -43,7 +43,7 @@ export const RECORD = {
 } as const;
 
 /** A record consists of the length of its body (4 bytes, little-endian), its type (1 byte), and the body. */
-const RECORD_HEADER_BYTES = 5;
+export const RECORD_HEADER_BYTES = 5;
 /** The size limit of a record. It exceeds the largest key and value that a server can be configured to accept. */
 const MAX_RECORD_BYTES = 1_073_741_824;
 /** A number is a float64, little-endian. */
@@ -84,6 +84,18 @@ export class RecordWriter {
     for (const number of numbers) at = this.#chunk.writeDoubleLE(number, at);
     this.#chunk.set(bytes, at);
     this.#at = at + bytes.length;
+  }
+
+  /** Begins a record whose body of `bodyBytes` follows in calls of {@link addText}, and may span many chunks. */
+  beginText(type: number, bodyBytes: number): void {
+    const at = this.#begin(type, 0);
+    this.#view.setUint32(this.#at, bodyBytes, true);
+    this.#at = at;
+  }
+
+  addText(text: string): void {
+    this.#reserve(Buffer.byteLength(text));
+    this.#at += this.#chunk.write(text, this.#at);
   }
 
   /**
@@ -156,7 +168,12 @@ export class RecordReader {
    */
   #buffer: Buffer = Buffer.alloc(0);
   #at = 0;
-  #checksum = 0;
+  #checksum: number;
+
+  /** `checksum` is the CRC-32 of the records that were read before the first chunk. */
+  constructor(checksum = 0) {
+    this.#checksum = checksum;
+  }
 
   /**
    * The CRC-32 of all records before the record that {@link push} is yielding. It is computed on demand, because

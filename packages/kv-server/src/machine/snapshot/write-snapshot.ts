@@ -9,6 +9,7 @@ import { rulesAt } from '../level-rules.ts';
 import { offsetOf, type CapturedRecords, type RecordLocation } from '../keys/record-pages.ts';
 import type { RevisionGap } from '../keys/revision-gap.ts';
 import type { Settings } from '../entries/settings.ts';
+import { headerJson } from './header-json.ts';
 import { FORMAT, RECORD, RecordWriter } from './snapshot-records.ts';
 
 /** The state at one moment. */
@@ -77,7 +78,7 @@ export function* writeState(
   state: Captured,
   keys: Iterable<RecordLocation> = state.records.locations({ isLastPass: true }),
 ): Generator<Uint8Array, void, undefined> {
-  writer.add(RECORD.header, [], Buffer.from(JSON.stringify(headerOf(state))));
+  yield* writeHeader(writer, state);
   const { level, leases, records, sessions } = state;
   for (const { id, ttlMs, endsAt, alias, isInherited } of leases) {
     writer.add(
@@ -107,12 +108,29 @@ export function* writeState(
   }
 }
 
-function headerOf(state: Captured): unknown {
+function* writeHeader(writer: RecordWriter, state: Captured): Generator<Uint8Array, void, undefined> {
+  const fields = headerOf(state);
+  const access = rulesAt(state.level).keepsHistory ? state.access : null;
+  let bytes = 0;
+  for (const piece of headerJson(fields, access))
+    bytes += typeof piece === 'string' ? Buffer.byteLength(piece) : piece.jsonBytes;
+  writer.beginText(RECORD.header, bytes);
+  for (const piece of headerJson(fields, access)) {
+    const text = typeof piece === 'string' ? piece : JSON.stringify(piece);
+    writer.addText(text);
+    bytes -= Buffer.byteLength(text);
+    if (writer.isFull) yield writer.take();
+  }
+  if (bytes !== 0) throw new RangeError(`the length of the snapshot's header is wrong by ${bytes} bytes`);
+}
+
+/** The fields of the header, except for `access`. */
+function headerOf(state: Captured): object {
   const { revision, logTime, lastIndex, settings, keys, sessions, records, leases } = state;
   const first = { revision, logTime, lastIndex, settings, keys, sessions: sessions.length };
   const rules = rulesAt(state.level);
   if (!rules.keepsHistory) return { format: FORMAT, version: 1, ...first };
-  const { level, since, marks, chosenLease, keepsOrder, access, compacted, floor, sessionBase } = state;
+  const { level, since, marks, chosenLease, keepsOrder, compacted, floor, sessionBase } = state;
   const more = {
     level,
     since,
@@ -125,7 +143,7 @@ function headerOf(state: Captured): unknown {
     ...(rules.recordsBounds ? { compacted, floor, sessionBase } : {}),
     ...((state.alarms ?? []).length > 0 ? { alarms: state.alarms } : {}),
   };
-  return { format: FORMAT, version: 2, ...first, ...more, ...(access === null ? {} : { access }) };
+  return { format: FORMAT, version: 2, ...first, ...more };
 }
 
 function checksumBytes(checksum: number): Uint8Array {

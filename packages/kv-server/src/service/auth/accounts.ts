@@ -69,11 +69,16 @@ export class Accounts {
     await this.#privileges.request(caller, { do: 'enable', strict: strict ?? (!isOn || isStrict) });
   }
 
-  async users(caller: Caller): Promise<{ name: string; roles: readonly string[]; hasPassword: boolean }[]> {
+  async users(
+    caller: Caller,
+  ): Promise<Iterable<{ name: string; roles: readonly string[]; hasPassword: boolean }>> {
     await this.#privileges.requireRoot(caller, 'list-users');
-    return [...this.#machine.access.users]
-      .map(([name, { password, roles }]) => ({ name, roles, hasPassword: password !== null }))
-      .sort(byName);
+    const { users } = this.#machine.access;
+    return listOf(users, [...users.keys()].sort(), (name, { password, roles }) => ({
+      name,
+      roles,
+      hasPassword: password !== null,
+    }));
   }
 
   /** Needs the root role, except that a user who authenticated by password may change that password. */
@@ -125,12 +130,11 @@ export class Accounts {
   }
 
   /** All roles except root. */
-  async roles(caller: Caller): Promise<{ name: string; permissions: readonly PermissionText[] }[]> {
+  async roles(caller: Caller): Promise<Iterable<{ name: string; permissions: readonly PermissionText[] }>> {
     await this.#privileges.requireRoot(caller, 'list-roles');
-    return [...this.#machine.access.roles]
-      .filter(([name]) => name !== ROOT)
-      .map(([name, permissions]) => ({ name, permissions }))
-      .sort(byName);
+    const { roles } = this.#machine.access;
+    const names = [...roles.keys()].filter((name) => name !== ROOT).sort();
+    return listOf(roles, names, (name, { permissions }) => ({ name, permissions }));
   }
 
   async setRole(
@@ -158,10 +162,12 @@ export class Accounts {
     await this.#change(caller, { do: 'delete-role', name });
   }
 
-  async tokens(caller: Caller): Promise<{ id: string; user: string; note: string; leftMs: number | null }[]> {
+  async tokens(
+    caller: Caller,
+  ): Promise<Iterable<{ id: string; user: string; note: string; leftMs: number | null }>> {
     await this.#privileges.requireRoot(caller, 'list-tokens');
     const { access, logTime } = this.#machine;
-    return [...access.tokens].map(([id, { user, note, endsAt }]) => {
+    return listOf(access.tokens, [...access.tokens.keys()], (id, { user, note, endsAt }) => {
       return { id, user, note, leftMs: endsAt === null ? null : Math.max(0, Math.round(endsAt - logTime)) };
     });
   }
@@ -218,6 +224,16 @@ export class Accounts {
   }
 }
 
-function byName(a: { readonly name: string }, b: { readonly name: string }): number {
-  return a.name < b.name ? -1 : 1;
+/** Lists the values as they are now, but builds each item only when it is read, because a client may read slowly. */
+function listOf<Value, Item>(
+  all: ReadonlyMap<string, Value>,
+  names: readonly string[],
+  itemOf: (name: string, value: Value) => Item,
+): Iterable<Item> {
+  const values = names.map((name) => all.get(name) as Value);
+  return {
+    *[Symbol.iterator]() {
+      for (const [at, name] of names.entries()) yield itemOf(name, values[at] as Value);
+    },
+  };
 }

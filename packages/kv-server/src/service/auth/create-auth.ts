@@ -1,3 +1,4 @@
+import { AccessQuota } from '../access-quota.ts';
 import type { KvServiceOptions } from '../service-options.ts';
 import { AccessGuard } from './access-guard.ts';
 import { Audit } from './audit.ts';
@@ -25,8 +26,9 @@ export function createAuth(
     );
   });
   const audit = options.audit === undefined ? null : new Audit(options.audit, clock, guard);
+  const quota = new AccessQuota(options);
   return {
     audit,
-    privileges: new Privileges({ ...host, guard, passwords, audit, isCurrent, takesCertificates }),
+    privileges: new Privileges({ ...host, guard, passwords, audit, quota, isCurrent, takesCertificates }),
   };
 }

@@ -3,6 +3,7 @@ import type { Answer, ErrorReply, Reply } from '@seaworthy/client/wire';
 import { encodeAccess, whyInvalid, type AccessChange } from '../../machine/access/changes.ts';
 import type { Sender } from '../../machine/access/sender.ts';
 import type { ReplyCallback } from '../../util/reply-callback.ts';
+import type { AccessQuota } from '../access-quota.ts';
 import type { Interception } from '../intercept/interception.ts';
 import { NOT_CURRENT, refusal } from '../refusals.ts';
 import type { AccessGuard } from './access-guard.ts';
@@ -16,6 +17,8 @@ export interface PrivilegesOptions {
   readonly guard: AccessGuard;
   readonly passwords: Passwords;
   readonly audit: Audit | null;
+  /** @internal */
+  readonly quota: AccessQuota;
   /** Read barrier: calls `run` once every acknowledged write is applied here, or `respond` with a refusal. */
   readonly whenUpToDate: (respond: ReplyCallback, run: () => void) => void;
   /** Calls `run` once the cluster's feature level allows changes, or `respond` with a refusal. */
@@ -162,7 +165,7 @@ export class Privileges {
     await this.#write(caller, change, (respond) =>
       this.#options.whenUpToDate(respond, () =>
         guard.judgeChange(caller, change, (why, sender) => {
-          if (why === null) this.#options.write(encodeAccess(change, takesCertificates), respond, sender);
+          if (why === null) this.#propose(change, takesCertificates, respond, sender);
           else respond({ ok: false, refusal: why });
         }),
       ),
@@ -174,9 +177,18 @@ export class Privileges {
    * log, where null stands for the server itself.
    */
   async change(caller: Caller | null, change: AccessChange): Promise<void> {
-    await this.#write(caller, change, (respond) =>
-      this.#options.write(encodeAccess(change), respond, undefined),
-    );
+    await this.#write(caller, change, (respond) => this.#propose(change, true, respond, undefined));
+  }
+
+  #propose(
+    change: AccessChange,
+    takesCertificates: boolean,
+    respond: ReplyCallback,
+    sender: Sender | undefined,
+  ): void {
+    const why = this.#options.quota.whyRefused(change);
+    if (why === null) this.#options.write(encodeAccess(change, takesCertificates), respond, sender);
+    else respond({ ok: false, refusal: why });
   }
 
   #whyUnsafe({ do: what }: AccessChange): string | null {
@@ -198,8 +210,8 @@ export class Privileges {
           this.#options.audit?.note(caller, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
         respond(reply);
       };
-      // The wait must come before the authorisation, because access control may be turned on meanwhile.
-      this.#options.whenServing(end, () => begin(end));
+      // The waits must come before the authorisation, because access control may be turned on meanwhile.
+      this.#options.whenServing(end, () => this.#options.quota.inTurn(change, end, begin));
     });
   }
 }
