@@ -9,7 +9,6 @@ import {
   Member,
   type MemberProgram,
   MembershipError,
-  type OpenStorage,
   pause,
   SERVER_REMEDIES,
   within,
@@ -21,7 +20,6 @@ import { memberIdOf } from '../api/etcd/ids.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
-import { Conditions } from '../health/conditions.ts';
 import { LoopDelay } from '../health/loop-delay.ts';
 import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
@@ -37,7 +35,6 @@ import { Backups } from '../service/backups.ts';
 import { createService } from '../service/intercept/intercepted-service.ts';
 import type { KvService } from '../service/kv-service.ts';
 import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
-import { AWAITS_ACCESS, AWAITS_ROOT } from '../service/refusals.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { checkOptionNames } from './check-option-names.ts';
@@ -53,6 +50,8 @@ import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
 import { prepareStop, withHandover } from './prepare-stop.ts';
 import { ProtectionGuard } from './protection-guard.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
+import { serviceSettings } from './service-settings.ts';
+import { startConditions } from './start-conditions.ts';
 
 /**
  * Time limits for the last phases of a stop, in milliseconds. These phases get less time if finishing the requests has
@@ -96,8 +95,7 @@ export class KvServer {
   constructor(complete: CompleteOptions) {
     this.#loopDelay = new LoopDelay(complete.clock, complete.heartbeatMs);
     const options = { ...complete, clock: this.#loopDelay.clock };
-    const { clock, random, clusterId, id, limits, settings, authorise, maxRequestMemoryBytes } = options;
-    const { stateMemory, tracing } = options;
+    const { clock, random, clusterId, id, settings, stateMemory, tracing } = options;
     this.#options = options;
     const findUrl = (node: NodeId): string | null => this.#urlOf(node);
     const stateMachine = new KvStateMachine([random.uint32(), random.uint32()], options.layout);
@@ -118,28 +116,15 @@ export class KvServer {
     this.#tracer = tracing ? new Tracer({ ...tracing, clock, random, node: id, onWarning: onDropped }) : null;
     this.#service = createService({
       stateMachine,
-      clock,
-      interceptors: options.interceptors,
-      onWarning: options.onWarning,
-      limits,
-      maxRequestMemoryBytes,
-      headroom: options.headroom,
-      maxQueueDelayMs: options.maxQueueDelayMs,
-      rates: options.rates,
-      audit: options.audit,
+      ...serviceSettings(options),
       takesCertificates: () => this.#certificates.some(({ knowsClients }) => knowsClients),
       tracer: this.#tracer ?? undefined,
-      settings,
       fitSettings: memory === null ? undefined : (given) => memory.fit(given),
       maxAccessBytes: memory === null ? undefined : () => memory.maxAccessBytes,
-      onInternal: (error) =>
-        options.onWarning({ component: 'server', code: 'internal', message: 'a read failed', error }),
       isReplaying: () =>
         this.#reads?.hasRead !== true && this.#member.membership?.restartGuard.isCurrent !== true,
       findUrl,
-      forwardWrites: options.forwardProposals,
       memberLevel: () => this.#member.commonLevel,
-      ...(authorise === undefined ? {} : { authorise }),
     });
     this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
@@ -149,11 +134,7 @@ export class KvServer {
       password === undefined
         ? null
         : new RootCreator({ ...options, password, service: this.#service, machine: stateMachine });
-    const { guard } = this.#service.privileges;
-    guard.whyNotTurned = (isOn) => this.#protection.whyNotTurned(isOn);
-    this.#monitor.awaitsRoot = () => guard.whyClosed === AWAITS_ROOT;
-    this.#monitor.whyUnprotected = () =>
-      guard.whyClosed === AWAITS_ACCESS ? AWAITS_ACCESS.message : this.#protection.whyUnfit;
+    this.#protection.attach(this.#monitor);
     this.#monitor.isLevelDue = () => stateMachine.level < Math.max(SERVING_LEVEL, this.#member.possibleLevel);
     this.#native = new NativeApi({
       service: this.#service,
@@ -306,10 +287,7 @@ export class KvServer {
       machine: this.#stateMachine,
       member: () => this.#member,
       hasCaughtUp: () => this.#reads?.hasRead === true,
-      catchUpIfLeading: async () => {
-        // If this fails, the node no longer leads, and the new leader decides.
-        if (this.#service.leads) await this.#service.privileges.catchUp().catch(() => undefined);
-      },
+      service: () => this.#service,
       onRefused: (error) => {
         this.#stopped ??= this.#close();
         this.#onRefused(error);
@@ -339,15 +317,17 @@ export class KvServer {
       },
       openLog: (storage) => {
         this.#trimmer = new DiskTrimmer(this.#options.clock, this.#stateMachine, storage, () => this.node);
+        const message = 'disk space could not be freed';
         this.#trimmer.onError = (error) =>
-          this.#options.onWarning({
-            component: 'server',
-            code: 'trim_failed',
-            message: 'disk space could not be freed',
-            error,
-          });
+          this.#options.onWarning({ component: 'server', code: 'trim_failed', message, error });
         monitor.disk = () => diskOf(storage);
-        monitor.conditions = this.#startConditions(storage);
+        monitor.conditions = startConditions(this.#options, storage, this.#member, {
+          stateMachine: this.#stateMachine,
+          protection: () => this.#protection.problem,
+          certificates: this.#certificates,
+          digests: this.#digests,
+          smallMembers: () => this.#memory?.problems ?? [],
+        });
         monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
         return monitor.log;
       },
@@ -399,26 +379,6 @@ export class KvServer {
     const why = change.type === 'add' ? this.#protection.whyNoNewMembers : null;
     if (why !== null) throw new MembershipError('not_joinable', why);
     return await this.#member.membership.change(change);
-  }
-
-  #startConditions(storage: OpenStorage): Conditions {
-    const { clock, onWarning, headroom } = this.#options;
-    return new Conditions({
-      clock,
-      headroom,
-      stateMachine: this.#stateMachine,
-      disk: () => this.#monitor.disk(),
-      space: async () => (await storage.space?.()) ?? null,
-      findMissing: async () => (await storage.findMissing?.()) ?? null,
-      auditFailure: this.#options.audit?.failure,
-      rival: () => this.#member.rival,
-      protection: () => this.#protection.problem,
-      certificates: this.#certificates,
-      digests: this.#digests,
-      smallMembers: () => this.#memory?.problems ?? [],
-      conflicts: () => this.#member.membership?.rollbackGuard.conflicts ?? new Map(),
-      onWarning,
-    });
   }
 
   #keep(use: 'clients' | 'peers', certificates: Certificates | null): Certificates | null {

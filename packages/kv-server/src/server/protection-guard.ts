@@ -10,7 +10,10 @@ import {
   type PeerHooks,
 } from '@seaworthy/replica/internal';
 
+import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
+import type { KvService } from '../service/kv-service.ts';
+import { AWAITS_ACCESS, AWAITS_ROOT } from '../service/refusals.ts';
 import {
   authenticatesPeers,
   INSECURE,
@@ -45,8 +48,7 @@ export interface ProtectionHost {
   readonly member: () => Pick<Member<unknown>, 'node' | 'transport'>;
   /** Whether the node has caught up with a leader since its start. */
   readonly hasCaughtUp: () => boolean;
-  /** Resolves once this node, if it is the leader, has applied every acknowledged write. */
-  readonly catchUpIfLeading: () => Promise<void>;
+  readonly service: () => Pick<KvService, 'leads' | 'privileges'>;
   readonly onRefused: (error: Error) => void;
 }
 
@@ -101,6 +103,15 @@ export class ProtectionGuard {
     return this.#host.machine.access.isOn && this.#lacksSecret ? NEEDS_SECRET : null;
   }
 
+  /** Lets the service and the readiness checks consult this guard. */
+  attach(monitor: Pick<NodeMonitor, 'awaitsRoot' | 'whyUnprotected'>): void {
+    const { guard } = this.#host.service().privileges;
+    guard.whyNotTurned = (isOn) => this.whyNotTurned(isOn);
+    monitor.awaitsRoot = () => guard.whyClosed === AWAITS_ROOT;
+    monitor.whyUnprotected = () =>
+      guard.whyClosed === AWAITS_ACCESS ? AWAITS_ACCESS.message : this.whyUnfit;
+  }
+
   /** Certificates prove nothing without an authority that has to sign them. Throws if that leaves a port open. */
   onMissingAuthority(use: 'clients' | 'peers'): void {
     const loss = use === 'clients' ? { requiresClientCertificates: false } : ({ peerTls: 'none' } as const);
@@ -137,7 +148,9 @@ export class ProtectionGuard {
       answer: async (question, from) => {
         if (!this.#lacksSecret || !changesMembers(question)) return await hooks.answer(question, from);
         // A leader that has just started may not have applied the entry that turns access control on.
-        if (!this.#hasPassed) await this.#host.catchUpIfLeading();
+        // If it cannot catch up, it no longer leads, and the new leader decides.
+        const { leads, privileges } = this.#host.service();
+        if (!this.#hasPassed && leads) await privileges.catchUp().catch(() => undefined);
         const why = this.whyNoNewMembers;
         return why === null ? await hooks.answer(question, from) : encodeRefusal('not_joinable', why);
       },

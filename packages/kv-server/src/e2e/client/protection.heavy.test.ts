@@ -3,9 +3,9 @@ import { formatAddress } from '@seaworthy/replica/internal';
 import { until } from '@seaworthy/test-support';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 
-import { SECRET as secret, ServerCluster } from '../testing/server-cluster.ts';
-import type { KvServer } from './kv-server.ts';
-import type { KvServerOptions } from './server-options.ts';
+import { SECRET as secret, ServerCluster } from '../../testing/server-cluster.ts';
+import type { KvServer } from '../../server/kv-server.ts';
+import type { KvServerOptions } from '../../server/server-options.ts';
 
 const rootPassword = 'the first password';
 const ROOT = { user: 'root', password: rootPassword };
