@@ -1,7 +1,7 @@
 import { ArgumentError } from './errors.ts';
 import type { Operation } from './operation.ts';
 import type { Progress } from './result.ts';
-import { type OptionNames } from './unknown-options.ts';
+import type { OptionNames } from './unknown-options.ts';
 
 export interface CheckOptions<I = unknown, O = unknown> {
   /** The time limit in milliseconds. Partitions that have no verdict by then are `unknown`. Default: no limit. */

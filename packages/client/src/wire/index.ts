@@ -51,7 +51,10 @@ export { MEMBER_ERROR_CODES, type MemberErrorCode } from './member-errors.ts';
 export { FRAME_PART, PARTS_PROTOCOL, splitFrame } from './parts.ts';
 export {
   decodeReply,
+  ANSWER_HEADER_BYTES,
+  answerBytes,
   encodeAnswer,
+  writeAnswer,
   encodeRefusal,
   isRefusalRetryable,
   type Answer,

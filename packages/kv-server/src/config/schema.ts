@@ -19,12 +19,11 @@ import {
   origins,
   path,
   serverUrl,
-  share,
   textLike,
   truth,
-  webUrl,
   wholeNumber,
 } from './option-types.ts';
+import { reportingOptions } from './reporting-options.ts';
 
 const MIB = 1_048_576;
 
@@ -375,36 +374,7 @@ export const configurationSchema = z.strictObject({
     placeholder: 'bytes',
     defaultText: 'follows from the memory of the smallest member',
   }),
-  'audit-log': described(path(), {
-    description:
-      'File to append a JSON line to for every write and every refused request: who, from where, which keys, result. SIGHUP reopens it',
-    placeholder: 'path',
-    defaultText: 'none',
-  }),
-  'audit-reads': described(truth(), {
-    description: 'Also record reads in --audit-log',
-    default: false,
-  }),
-  'trace-url': described(webUrl(), {
-    description: 'Collector to send traces to, by OTLP over HTTP, such as http://collector:4318',
-    placeholder: 'url',
-    defaultText: 'none',
-  }),
-  'trace-ratio': described(share(), {
-    description: 'Share of requests to trace, from 0 to 1, among those that the client does not trace itself',
-    placeholder: 'share',
-    default: 0.001,
-  }),
-  'log-level': described(oneOf('trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'), {
-    description: 'Minimum severity of log lines: trace, debug, info, warn, error, fatal or silent',
-    placeholder: 'level',
-    default: 'info',
-  }),
-  'log-format': described(oneOf('json', 'pretty'), {
-    description: 'json (one object per line) or pretty (readable text)',
-    placeholder: 'format',
-    default: 'json',
-  }),
+  ...reportingOptions,
 });
 
 export type Options = z.output<typeof configurationSchema>;

@@ -3,7 +3,7 @@ import type { RawEvent } from './event.ts';
 import { historyParser } from './format.ts';
 import type { HistoryFormat } from './format.ts';
 import { HistoryTextError } from './place.ts';
-import { type OptionNames } from '../unknown-options.ts';
+import type { OptionNames } from '../unknown-options.ts';
 
 /** The format and encoding of a history. */
 export interface TextOptions {

@@ -5,7 +5,7 @@ import { Clock, problem, readEvent, show } from './event.ts';
 import type { EventType, HistoryEvent, RawEvent } from './event.ts';
 import { IndependentKeys } from './independent.ts';
 import type { HistoryCodec } from './history.ts';
-import { type OptionNames } from '../unknown-options.ts';
+import type { OptionNames } from '../unknown-options.ts';
 
 /** A mutable operation, which is filled in when its completion is read. */
 export type GrowingOperation<I, O> = { -readonly [K in keyof Operation<I, O>]: Operation<I, O>[K] };

@@ -67,12 +67,10 @@ async function importKeys(
   for (const item of checkItems(context, read, skips)) await checkSize(context, item);
   const { expired, ...counts } = await writeItems(context, read(), skips);
   const left = `${counts.skipped === 0 ? '' : `, ${counts.skipped} existed`}${expired === 0 ? '' : `, ${expired} expired meanwhile`}`;
-  context
-    .printer()
-    .result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, {
-      ...counts,
-      ...(expired === 0 ? {} : { expired }),
-    });
+  context.printer().result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, {
+    ...counts,
+    ...(expired === 0 ? {} : { expired }),
+  });
 }
 
 async function readInput(

@@ -1,5 +1,4 @@
-import { ANSWER_HEADER_BYTES, answerBytes, writeAnswer } from '@seaworthy/client/internal';
-import type { Reply } from '@seaworthy/client/wire';
+import { ANSWER_HEADER_BYTES, answerBytes, writeAnswer, type Reply } from '@seaworthy/client/wire';
 import type { AnswerFormat } from '@seaworthy/replica/internal';
 
 import { keyToString } from '../bytes.ts';
