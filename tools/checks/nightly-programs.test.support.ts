@@ -42,8 +42,9 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   // longer on a busy machine.
   'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 1_470_000 },
   'tools:memory': {
-    args: '--only clients --node 24 --tls off --steps native.fan-out',
-    prints: /clients got 1 MiB/,
+    args: '--only clients --node 24 --tls off --steps native.fan-out --only search --trials 2 --step-seconds 2',
+    prints: /clients got 1 MiB[^]* on 512 MiB passed[^]* on 256 MiB passed/,
+    timeoutMs: 900_000,
   },
   'tools:operations': { args: '', prints: /none failed, each once.* The backup holds what it should/ },
   'tools:seed-search': { args: 'chaos-bugs --only quorum-of-half', prints: /^1 of 1 caught/m },
