@@ -47,18 +47,22 @@ export function* readItems(
     if (!partial) throw new UsageError(`${why}. To import only this part, add --partial`);
   };
   let last: unknown;
+  const checkNextPage = (following?: unknown): void => {
+    if (isPage(last) && typeof last['next'] === 'string' && !mayBePage(last['next'], following))
+      refusePart(
+        `the listing is not complete: its next page is ${quoted(last['next'])}. \`seaworthy export\` prints all pages`,
+      );
+  };
   while (reader.hasMore())
     for (const value of reader.readElements()) {
+      checkNextPage(value);
       last = value;
       if (isFailureMark(value)) refusePart(`line ${reader.line}: the export failed here`);
       else
         for (const each of isPage(value) ? value.items : [value])
           yield itemOf(each, reader.lineOf(each) ?? reader.line, warn);
     }
-  if (isPage(last) && typeof last['next'] === 'string')
-    refusePart(
-      `the listing is not complete: its next page is ${quoted(last['next'])}. \`seaworthy export\` prints all pages`,
-    );
+  checkNextPage();
   if (isJsonObject(last) && last['more'] === true)
     refusePart('the export is not complete: its last line says that more keys follow');
 }
@@ -71,6 +75,19 @@ function isFailureMark(value: unknown): boolean {
 function isPage(value: unknown): value is JsonObject & { readonly items: readonly unknown[] } {
   if (!isJsonObject(value) || !Array.isArray(value['items'])) return false;
   return Object.keys(value).every((name) => ['items', 'revision', 'next'].includes(name));
+}
+
+/**
+ * Whether `value` may be the page at `path`, and not the listing of another prefix. A skipped page cannot be noticed,
+ * because `path` may begin at a deleted key.
+ */
+function mayBePage(path: string, value: unknown): boolean {
+  if (!isPage(value)) return false;
+  const [first] = value.items;
+  // Keys in base64 are not compared.
+  if (!isJsonObject(first) || typeof first['key'] !== 'string' || first['keyEncoding'] === 'base64')
+    return true;
+  return first['key'].startsWith(new URLSearchParams(path.slice(path.indexOf('?') + 1)).get('prefix') ?? '');
 }
 
 function itemOf(fields: unknown, line: number, warn: Warn): ImportItem {

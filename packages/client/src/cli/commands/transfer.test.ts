@@ -129,6 +129,16 @@ it('import takes a part of a range only with --partial', async () => {
   expect(await to.out('export')).toBe(GOOD);
 });
 
+it('import refuses a page that is followed by something else than its next page', () => {
+  const page = (key: string, next: string | null = null): string =>
+    JSON.stringify({ items: [{ key, value: '' }], next });
+  const read = (...pages: string[]): number => [...readItems(Buffer.from(pages.join('\n')))].length;
+  const first = page('é 1', '/v1/kv?prefix=%C3%A9+&from=%C3%A9%202');
+  expect(read(first, page('é 2'), page('other'), first, '{"items":[],"next":null}')).toBe(4);
+  expect(() => read(first, page('other'))).toThrow(/not complete.*add --partial/);
+  expect(() => read(first, GOOD)).toThrow(/not complete/);
+});
+
 describe('the input of import', () => {
   const read = (input: string | Buffer, warnings: string[] = []): string[][] =>
     [...readItems(toUtf8(Buffer.from(input), 'the input'), (_, message) => warnings.push(message))].map(
