@@ -32,12 +32,19 @@ it('the history keeps lines for the next session, in a file that only its owner 
 });
 
 it('the history is limited in length', () => {
-  const path = join(folder, 'history');
+  const path = join(folder, 'seaworthy', 'history');
+  mkdirSync(join(folder, 'seaworthy'));
   const lines = Array.from({ length: 50_000 }, (_, at) => `put key ${at}`);
   writeFileSync(path, lines.join('\n'));
-  const read = new History({ SEAWORTHY_HISTORY: path }).read();
-  expect([read.length, read[0]]).toEqual([1_000, 'put key 49999']);
-  expect(readFileSync(path, 'utf8').split('\n')).toHaveLength(1_001);
+  // A file that the user has named may be something else than a history, so it is not shortened.
+  for (const [env, left] of [
+    [{ SEAWORTHY_HISTORY: path }, 50_000],
+    [{ XDG_STATE_HOME: folder }, 1_001],
+  ] as const) {
+    const read = new History(env).read();
+    expect([read.length, read[0]]).toEqual([1_000, 'put key 49999']);
+    expect(readFileSync(path, 'utf8').split('\n').length).toBe(left);
+  }
 });
 
 it('a history file that cannot be used causes no error', () => {

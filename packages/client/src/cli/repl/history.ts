@@ -15,7 +15,7 @@ import type { CliIo } from '../io.ts';
 const MAX_LINES = 1_000;
 /** Longer lines are not stored in the history, because they consist mostly of a value. */
 const MAX_LINE = 4_096;
-/** Above this size the file is rewritten with its last lines only. */
+/** Above this size the default file is rewritten with its last lines only. */
 const MAX_BYTES = 262_144;
 const OWNER_ONLY = 0o600;
 
@@ -26,9 +26,12 @@ const OWNER_ONLY = 0o600;
 export class History {
   #path: string | null;
   #last: string | undefined;
+  /** A file that the user has named may hold something else, so nothing is removed from it. */
+  readonly #isOwn: boolean;
 
   constructor(env: CliIo['env']) {
     this.#path = pathIn(env);
+    this.#isOwn = env['SEAWORTHY_HISTORY'] === undefined;
   }
 
   /** Returns the stored lines, newest first. */
@@ -47,7 +50,7 @@ export class History {
         .split('\n')
         .filter((line) => isKept(line))
         .slice(-MAX_LINES);
-      if (stats.size > MAX_BYTES) {
+      if (this.#isOwn && stats.size > MAX_BYTES) {
         // An atomic rename, so that a concurrent reader sees a complete file.
         writeFileSync(`${path}.new`, lines.map((line) => `${line}\n`).join(''), { mode: OWNER_ONLY });
         renameSync(`${path}.new`, path);
