@@ -5,7 +5,7 @@ import { ApiError } from '../shared/api-error.ts';
 import { asHttpError, HttpError, statusOf, type HttpErrorCode } from './http-error.ts';
 import { KEY_ROUTE, keyRouteOf, requireUnchangedPath } from './key-path.ts';
 import { errorBody } from './schemas.ts';
-import { declaresBody, refuseBody, refuseUnknownQuery } from './unknown-input.ts';
+import { declaresBody, refuseBody, refuseConditions, refuseUnknownQuery } from './unknown-input.ts';
 
 export type Handler = (context: Context) => Response | Promise<Response>;
 
@@ -50,6 +50,7 @@ export class Router {
     const handle: Handler = (context) => {
       requireUnchangedPath(context);
       refuseUnknownQuery(config, context);
+      refuseConditions(config, context);
       return config.request?.body === undefined && declaresBody(context)
         ? refuseBody(context).then(() => handler(context))
         : handler(context);

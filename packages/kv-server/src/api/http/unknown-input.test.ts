@@ -33,6 +33,18 @@ it.each([
   expect((await call('GET', '/v1/kv/a')).body).toEqual(before.body);
 });
 
+it.each([
+  ['DELETE', '/v1/kv?prefix=a', undefined, { 'if-match': '"99"' }],
+  ['DELETE', '/v1/kv?prefix=a', undefined, { 'if-unmodified-since': 'Sat, 29 Oct 1994 19:43:31 GMT' }],
+  ['POST', '/v1/txn', { then: [{ put: 'a', value: 'x' }] }, { 'if-none-match': '*' }],
+])('%s %s with the body %j refuses the condition %j', async (method, path, sent, headers) => {
+  const { call, upgraded } = setUp();
+  await upgraded();
+  await call('PUT', '/v1/kv/a', { value: '1' });
+  expect((await call(method, path, sent, headers)).body['code']).toBe('unsupported_condition');
+  expect((await call('GET', '/v1/kv/a')).body['value']).toBe('1');
+});
+
 it('a health check may exclude several checks', async () => {
   expect((await setUp().call('GET', '/readyz?exclude=a&exclude=b')).status).toBe(200);
 });

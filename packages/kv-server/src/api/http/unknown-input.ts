@@ -12,6 +12,7 @@ import { KEY_ROUTE } from './key-path.ts';
 const MAX_NAME_CHARACTERS = 40;
 /** The one parameter that may be given several times. */
 const REPEATABLE = 'exclude';
+const CONDITIONS = ['If-Match', 'If-None-Match', 'If-Unmodified-Since'];
 /** Many clients send one of these when they have nothing to send. */
 const EMPTY_BODY = /^\s*(?:\{\s*\}|null)?\s*$/;
 const MAX_EMPTY_BODY_BYTES = 64;
@@ -61,6 +62,20 @@ export function refuseUnknownQuery(route: Described, { req }: Context): void {
         `query: ${name} is given ${values.length} times; expected it once`,
       );
   }
+}
+
+/** Throws `unsupported_condition` for a conditional write that is not to a single key, since only a key has an ETag. */
+export function refuseConditions(
+  { method, path }: Pick<RouteConfig, 'method' | 'path'>,
+  { req }: Context,
+): void {
+  if (method === 'get' || path.startsWith(KEY_ROUTE)) return;
+  const name = CONDITIONS.find((header) => req.header(header) !== undefined);
+  if (name !== undefined)
+    throw new HttpError(
+      'unsupported_condition',
+      `${name} is not supported on this route; put the condition into the "if" of POST /v1/txn`,
+    );
 }
 
 export function declaresBody({ req }: Context): boolean {
