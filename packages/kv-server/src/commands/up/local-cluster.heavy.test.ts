@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import { systemClock } from '@seaworthy/core';
 import { freeBasePort, until } from '@seaworthy/test-support';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, expect, it } from 'vitest';
 
 import { writeServerBundle } from '../../testing/server-bundle.ts';
 import type { ChildNode } from './child-node.ts';
@@ -18,19 +18,20 @@ let cluster: LocalCluster;
 let lastTable = '';
 const started: string[] = [];
 
-beforeEach(async () => {
+async function create(nodes: number): Promise<void> {
+  started.length = 0;
   directory = await mkdtemp(join(tmpdir(), 'seaworthy-local-'));
   program = join(directory, 'server.mjs');
   await writeServerBundle(program);
   const basePort = await freeBasePort(4, PEER_PORT_OFFSET);
   cluster = new LocalCluster({
-    topology: { nodes: 3, basePort, joined: [], removed: [] },
+    topology: { nodes, basePort, joined: [], removed: [] },
     directory,
     program: [program],
     clock: systemClock,
     onStart: ({ id }: ChildNode) => started.push(id),
   });
-});
+}
 
 afterEach(async ({ task }) => {
   if (task.result?.state === 'fail')
@@ -68,7 +69,17 @@ const allVote = (count: number) => (_: string, rows: readonly Row[]) => {
   return leader?.voters.length === count && voters.length === count;
 };
 
+it('a local cluster of one node restarts that node to grow', async () => {
+  await create(1);
+  cluster.start('n1');
+  await untilTable('n1 to lead', allVote(1));
+  await cluster.add();
+  expect(started).toEqual(['n1', 'n2', 'n1']);
+  await untilTable('2 voters that follow one leader', allVote(2));
+});
+
 it('a local cluster lets the user manage its nodes, and remembers them at the next start', async () => {
+  await create(3);
   for (const name of cluster.names) cluster.start(name);
   await expect(cluster.add()).rejects.toThrow(/requires a leader/);
   await untilTable('3 voters that follow one leader', allVote(3));

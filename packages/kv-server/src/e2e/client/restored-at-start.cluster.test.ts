@@ -68,6 +68,15 @@ it('--restore-from starts a new cluster, and never replaces an existing cluster'
   await n1.empty();
   await n1.start(...flags).says(/trying to join/);
   expect(n1.log).not.toContain('restoring');
+
+  // Without its peer in the list, the wiped node restores the backup again. It stops when that peer returns.
+  for (const node of nodes) await node.kill();
+  await n1.empty();
+  n1.start(...cluster(n1), '--restore-from', file);
+  await untilVoters(n1, 'n1');
+  n2.start(...flags);
+  expect(await n1.program.exited()).toBe(65);
+  expect(n1.log).toContain('contains n1 of a separate cluster');
 });
 
 it('--restore-end-leases prevents the leases in an etcd snapshot from being renewed', async () => {
