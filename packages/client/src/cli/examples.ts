@@ -31,7 +31,7 @@ const EXAMPLES = [
   'member promote n4',
   'member move-leader n3',
   'access status --json',
-  'access on',
+  'access on --endpoints host-1:7400',
   'access off --endpoints host-1:7400',
   'user list --json',
   'user set ann --role shop --password',

@@ -36,10 +36,10 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     find: 'access.#putUser(name, user);',
     replace: 'access.#users.set(name, user);',
   }),
-  bug('rights-cached-after-revoke', 'the cache of rights outlives the revocation of a permission', STALE, {
+  bug('rights-cached-after-revoke', 'a cache of rights outlives the revocation of a permission', STALE, {
     file: ACCESS,
-    find: "change.do !== 'delete-token') this.#rights.clear();",
-    replace: "change.do !== 'set-permission') this.#rights.clear();",
+    find: 'user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE),',
+    replace: '(user.cached ??= user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE)),',
   }),
   bug('login-outlives-password', 'a login stays valid after its password was changed', STALE, {
     file: ACCESS,

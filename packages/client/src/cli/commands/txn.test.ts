@@ -47,7 +47,7 @@ it('txn reads other encodings and base64 when told to, and never guesses the enc
   await kv.out('txn', '{"encoding": "base64", "then": [{"put": "b", "value": "/w=="}]}');
   await kv.out('txn', '{"keyEncoding": "base64", "then": [{"put": "Yw==", "value": "/w=="}]}');
   expect(await kv.out('export')).toBe(
-    '{"key":"a","value":"Müller"}\n{"key":"b","valueBase64":"/w=="}\n{"key":"c","value":"/w=="}\n',
+    '{"key":"a","value":"Müller","more":true}\n{"key":"b","valueBase64":"/w==","more":true}\n{"key":"c","value":"/w=="}\n',
   );
 });
 

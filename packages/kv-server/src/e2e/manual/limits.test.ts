@@ -17,6 +17,7 @@ import * as native from '../../api/native/native-connection.ts';
 import * as json from '../../api/shared/json-document.ts';
 import { factsOf } from '../../config/option-reader.ts';
 import { configurationSchema, type OptionName } from '../../config/schema.ts';
+import { MAX_NAMES } from '../../machine/access/access.ts';
 import { INITIAL_SETTINGS } from '../../machine/entries/settings.ts';
 import { MAX_VERSION } from '../../machine/keys/record-page.ts';
 import { MAX_OVER, MAX_OVER_KEYS } from '../../machine/leases/leases.ts';
@@ -51,6 +52,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   leases: [MAX_LEASES],
   'keys of one lease': [flag('max-transaction-keys')],
   'leases that expire at once': [MAX_OVER, MAX_OVER_KEYS],
+  'users, roles, tokens': [MAX_NAMES],
   'version of a key': [MAX_VERSION],
   'other numbers': [0, Number.MAX_SAFE_INTEGER],
   'conditions and actions': [MAX_ACTIONS],
@@ -63,6 +65,9 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'compacted changes that a node keeps for its open watches': [MAX_WATCH_HISTORY_BYTES],
   'time for which it keeps them for a watch that takes none': [MAX_HOLD_MS],
   'HTTP and line watches of a node': [MAX_WATCHERS],
+  'keys of all watches, beyond 512 bytes for each watch': [],
+  'a revision of more than 4 MiB in a watch': [],
+  "a list of leases, or of a lease's keys, of more than 4 MiB": [],
   'HTTP body, WebSocket frame, line': [flag('max-frame-bytes')],
   'request headers': [listener.MAX_HEADER_BYTES, listener.HEADERS_TIMEOUT_MS],
   'complete HTTP request': [listener.REQUEST_TIMEOUT_MS],
@@ -94,6 +99,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'conditions and operations of a transaction, with nested ones': [MAX_NESTED_OPERATIONS],
   'levels of a transaction': [WIDE_SHAPE.depth],
   'response to a range': [MAX_ANSWER_BYTES],
+  'keys of all ranges that are being sent, at 8 bytes each': [],
   'watches, streams, and one revision in a watch': [],
 };
 

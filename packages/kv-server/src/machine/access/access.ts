@@ -43,7 +43,7 @@ export type CapturedAccess = z.infer<typeof state>;
  * The maximum number of users, of roles, of tokens and of logins. They are limited because every replica keeps them in
  * memory and in the header of each snapshot.
  */
-const MAX_NAMES = 10_000;
+export const MAX_NAMES = 10_000;
 
 const EVERYTHING = new Rights(true, []);
 const NO_ROLE = new Role([]);
