@@ -14,6 +14,7 @@ export {
 export { stillLost } from './raft/lost-entries.ts';
 export { TermRuns } from './raft/term-runs.ts';
 export { isNodeId, isSnapshotId } from './raft/types.ts';
+export { redactedJson, redactUrl } from './system/redact-url.ts';
 export { SeededRandom } from './system/seeded-random.ts';
 export { type OptionNames, whyUnknownOption } from './system/unknown-options.ts';
 export { warningListener } from './system/warnings.ts';

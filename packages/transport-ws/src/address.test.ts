@@ -31,4 +31,8 @@ describe('parseAddress', () => {
   ])('refuses %j and says what was expected', (address) => {
     expect(() => parseAddress(address)).toThrow('expected an address like host:7001 or [::1]:7001');
   });
+
+  it('does not quote a password', () => {
+    expect(() => parseAddress('ws://user:hidden@h:1')).toThrow('got "ws://…@h:1"');
+  });
 });

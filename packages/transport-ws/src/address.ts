@@ -1,5 +1,7 @@
 import { isIPv6 } from 'node:net';
 
+import { redactedJson } from '@seaworthy/core/internal';
+
 import { TransportError } from './errors.ts';
 
 /** Where a node listens. `host` has no brackets. */
@@ -27,7 +29,7 @@ export function parseAddress(address: string): HostAndPort {
   if (!valid) {
     throw new TransportError(
       'invalid_argument',
-      `expected an address like host:7001 or [::1]:7001, got ${JSON.stringify(address)}`,
+      `expected an address like host:7001 or [::1]:7001, got ${redactedJson(address)}`,
     );
   }
   return { host, port };

@@ -7,7 +7,7 @@ import type {
   Transport,
   TransportHandler,
 } from '@seaworthy/core';
-import { isNodeId, warningListener } from '@seaworthy/core/internal';
+import { isNodeId, redactedJson, warningListener } from '@seaworthy/core/internal';
 
 import { isAddress, parseAddress, type HostAndPort } from './address.ts';
 import { admit, type Admission } from './connection/admission.ts';
@@ -193,7 +193,7 @@ export class WebSocketTransport implements Transport {
   setPeers(peers: ReadonlyMap<NodeId, string | null>): void {
     const before = this.#peers.peers();
     for (const [peer, address] of this.#peers.tell(peers)) {
-      const message = `the configuration has an invalid address for ${peer}: ${JSON.stringify(address)}`;
+      const message = `the configuration has an invalid address for ${peer}: ${redactedJson(address)}`;
       this.#options.onWarning(new TransportError('invalid_argument', message, { peer }));
     }
     for (const peer of before) if (!this.#peers.knows(peer)) this.#drop(peer);

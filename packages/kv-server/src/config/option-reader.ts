@@ -1,8 +1,7 @@
 import { isGarbled, suggestionFor, unknownVariables } from '@seaworthy/client/internal';
+import { redactedJson } from '@seaworthy/core/internal';
 import { Command, Option } from 'commander';
 import { z } from 'zod';
-
-import { redactedJson } from '../util/redact-url.ts';
 
 /** How an option is described to users. This is stored in the metadata of the option's schema. */
 export interface OptionFacts {

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { readConfiguration } from '../config/configuration.ts';
+import { startServer } from './kv-server.ts';
 
 const FILES: Readonly<Record<string, string>> = {
   secret: 'the secret of the nodes',
@@ -31,3 +32,11 @@ it.each([
 ])('%s has mistakes in %j', (line, flags) => {
   expect(refusedFlags(line)).toEqual(flags);
 });
+
+it.each(['http://user:hidden@host:1', 'http://host:1?token=hidden'])(
+  'startServer does not advertise %s to everyone',
+  async (advertiseClients) => {
+    const options = { nodeId: 'a', dataDirectory: '', advertiseClients };
+    await expect(startServer(options)).rejects.toThrow(/^`advertiseClients` is public(?!.*hidden)/);
+  },
+);

@@ -4,6 +4,7 @@ import {
   type NodeEvent,
   nodeId,
   type NodeId,
+  RaftError,
   type Random,
   systemClock,
   systemRandom,
@@ -272,6 +273,11 @@ const DEFAULT_MAX_CONNECTIONS = 10_000;
 export const DEFAULT_COMPARE_EVERY_MS = 300_000;
 
 export function completeOptions(options: KvServerOptions): CompleteOptions {
+  if (/[@?#]/.test(options.advertiseClients ?? ''))
+    throw new RaftError(
+      'invalid_argument',
+      '`advertiseClients` is public, so remove the user, the password, the query and the fragment from it',
+    );
   const limits = options.limits ?? DEFAULT_LIMITS;
   const { memoryBytes } = options;
   const headroom = options.headroom ?? new Headroom(options.clock ?? systemClock, memoryBytes);

@@ -1,3 +1,5 @@
+import { redactUrl } from '@seaworthy/core/internal';
+
 import { messageOf, ReplicaError } from '../errors.ts';
 import type { MachineKind } from './format.ts';
 import { MAX_UINT32 } from './limits.ts';
@@ -102,7 +104,7 @@ export function isUint32(value: unknown): value is number {
 
 /** Describes an invalid value in a few words, for an error message. */
 export function describe(value: unknown): string {
-  if (typeof value === 'string') return `the string ${JSON.stringify(value.slice(0, 40))}`;
+  if (typeof value === 'string') return `the string ${JSON.stringify(redactUrl(value).slice(0, 40))}`;
   if (typeof value === 'function') return 'a function';
   if (typeof value !== 'object' || value === null) return String(value);
   if (isPromise(value)) return 'a promise';

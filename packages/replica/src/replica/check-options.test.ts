@@ -36,6 +36,7 @@ it.each([
   [{ cluster: ['127.0.0.1:1'] }, /cluster: expected the members' addresses by name/],
   [{ cluster: { a: 7001 } }, /cluster.a: expected host:port, got 7001/],
   [{ cluster: { a: 'ws://localhost:1' } }, /cluster.a: expected host:port/],
+  [{ cluster: { a: 'ws://user:hidden@localhost:1' } }, /got the string "ws:..…@localhost:1"/],
   [{ cluster: 'a=localhost:1,a=localhost:2' }, /a is listed twice/],
   [{ cluster: 'a=localhost:1,b=localhost:1' }, /a and b have the same address/],
   [{ cluster: 'a=0.0.0.0:1,b=localhost:2' }, /cannot dial 0.0.0.0:1/],

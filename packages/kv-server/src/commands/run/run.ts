@@ -5,6 +5,7 @@ import { getHeapStatistics } from 'node:v8';
 
 import { Headroom } from '../../admission/headroom.ts';
 import { systemClock } from '@seaworthy/core';
+import { redactedJson } from '@seaworthy/core/internal';
 import {
   every,
   formatAddress,
@@ -28,7 +29,6 @@ import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { assertServerDirectory } from '../../server/directory-kind.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import { availableMemory } from '../../util/memory-limit.ts';
-import { redactedJson } from '../../util/redact-url.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
 import { VERSION } from '../../version.ts';
 import { EXIT, exitCodeOf, hasCause, isRepairableDamage } from '../exit-codes.ts';
