@@ -20,8 +20,7 @@ export class WatchCall extends Call {
   readonly #onPage: (answer: Answer) => void;
   readonly #channel: WatchCallOptions['channel'];
   #next: number;
-  /** A pause has `lapsed` if the watch was then sent again, because the new request is not paused. */
-  #flow: 'running' | 'paused' | 'lapsed' = 'running';
+  #isPaused = false;
 
   constructor({ since, onPage, ...options }: WatchCallOptions) {
     super({ ...options, toResult: () => undefined });
@@ -31,7 +30,7 @@ export class WatchCall extends Call {
   }
 
   get isPaused(): boolean {
-    return this.#flow !== 'running';
+    return this.#isPaused;
   }
 
   /**
@@ -40,13 +39,13 @@ export class WatchCall extends Call {
    */
   setPaused(isPaused: boolean): void {
     if (isPaused === this.isPaused || this.settled) return;
-    this.#flow = isPaused ? 'paused' : 'running';
+    this.#isPaused = isPaused;
     if (!this.#channel.pauseWatch(this, isPaused) && isPaused) this.stop();
   }
 
   /** Tells the server that the reader of a paused watch is still making progress. */
   renewPause(): void {
-    if (this.#flow === 'paused' && !this.settled) this.#channel.pauseWatch(this, true);
+    if (this.#isPaused && !this.settled) this.#channel.pauseWatch(this, true);
   }
 
   /** Ends the watch without an error. */
@@ -55,7 +54,8 @@ export class WatchCall extends Call {
   }
 
   override beginAttempt(): Uint8Array {
-    if (this.#flow === 'paused') this.#flow = 'lapsed';
+    // The new request is not paused. Its first page pauses it again if the reader still lags.
+    this.#isPaused = false;
     restampWatch(this.bytes, this.#next);
     return super.beginAttempt();
   }
@@ -67,11 +67,6 @@ export class WatchCall extends Call {
   override receive(reply: Reply): Verdict {
     if (!reply.ok) return super.receive(reply);
     if (!reply.answer.succeeded) return 'again';
-    // Pausing again would add a window of pages to the reader's queue at every reconnect.
-    if (this.#flow === 'lapsed') {
-      this.stop();
-      return 'settled';
-    }
     this.#next = reply.answer.revision + 1;
     this.stalls = undefined;
     this.#onPage(reply.answer);

@@ -2,7 +2,7 @@ import type { Answer } from '../wire/index.ts';
 
 /** The queue is full when the changes in it have this many bytes. */
 const MAX_BYTES = 4_194_304;
-/** The pages that were on their way when the queue filled up are far fewer than this, unless the server misbehaves. */
+/** Pages still arrive after the queue has filled up, and again after each reconnect. At this size the watch is stopped. */
 const OVERFLOW_BYTES = 64 * 1_048_576;
 /**
  * Small pages share chunks of this size, because a separate object and buffer for each page would take ten times the

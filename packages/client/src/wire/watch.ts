@@ -115,9 +115,16 @@ export function decodeChanges(bytes: Uint8Array): Changes {
 export function decodeChangesWith<Item>(bytes: Uint8Array, read: ReadItem<Item>): readonly KeyChange<Item>[] {
   const reader = new ByteReader(bytes);
   const changes: KeyChange<Item>[] = [];
-  while (!reader.isAtEnd) {
-    const hasPrevious = reader.byte() === 1;
-    changes.push({ item: read(reader), previous: hasPrevious ? read(reader) : null });
-  }
+  while (!reader.isAtEnd) changes.push(readChange(reader, read));
   return changes;
+}
+
+/** @internal Decodes changes one at a time. */
+export function* decodeChangesLazily(bytes: Uint8Array): Generator<KeyChange, void, undefined> {
+  for (const reader = new ByteReader(bytes); !reader.isAtEnd;) yield readChange(reader, readItem);
+}
+
+function readChange<Item>(reader: ByteReader, read: ReadItem<Item>): KeyChange<Item> {
+  const hasPrevious = reader.byte() === 1;
+  return { item: read(reader), previous: hasPrevious ? read(reader) : null };
 }

@@ -2,6 +2,7 @@ import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 
 import type { Scheduler } from './bulk-throttle.ts';
+import { Semaphore } from './semaphore.ts';
 import { TickBudget } from './tick-budget.ts';
 
 /**
@@ -18,6 +19,8 @@ const SMALL_BYTES = 65_536;
 const SHARE_OF_LARGE = 3 / 4;
 /** No connection may take more than this fraction of the memory, unless a single request is larger. */
 const SHARE_OF_ONE = 1 / 4;
+/** Parsed JSON may take this fraction of the memory in addition. */
+const SHARE_OF_PARSED = 1 / 2;
 
 export const DEFAULT_REQUEST_MEMORY_BYTES: number = 64 * 1_048_576;
 
@@ -43,6 +46,8 @@ export class RequestMemory {
   readonly total: number;
   /** @internal How many arriving or complete requests did not fit. */
   refusals = 0;
+  /** @internal The memory for the parsed form of JSON requests with many values. They wait for it unparsed. */
+  readonly parsed: Semaphore = Semaphore.of(() => this.total * SHARE_OF_PARSED);
   readonly #budget: TickBudget;
   readonly #clock: Clock;
   readonly #scheduler: Scheduler;

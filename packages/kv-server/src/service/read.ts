@@ -110,10 +110,12 @@ export class Reads {
     if (!this.#memory.admitsWhole(listBytes)) return this.#refuse(read, NO_MEMORY_FOR_ANSWER);
     const reply = this.#replyTo(read);
     if (!reply.ok) return this.#refuse(read, reply.refusal);
-    const bytes = storedBytesIn(reply.answer);
+    const answer = listBytes === 0 ? reply.answer : { ...reply.answer, decodedBytes: listBytes };
+    const bytes = storedBytesIn(answer);
     if (bytes > 2 * admitted && output !== undefined && gate?.admits(bytes) === false)
       this.#answerLater(read, output, bytes);
-    else if (whenWritable === undefined || this.#memory.admitsCopies(bytes)) respond(reply);
+    else if (whenWritable === undefined || this.#memory.admitsCopies(bytes))
+      respond(answer === reply.answer ? reply : { ok: true, answer });
     else this.#refuse(read, NO_MEMORY_FOR_ANSWER);
   }
 
@@ -160,7 +162,14 @@ function queryOf({ key }: Read): Transaction {
   return decodeTransaction(key, undefined, WIDE_SHAPE);
 }
 
-/** The bytes of keys and values that an answer carries. */
-export function storedBytesIn({ result, current }: Answer): number {
-  return (result ?? current?.value)?.length ?? 0;
+/**
+ * The bytes of keys and values that an answer carries. A list of leases or of their keys counts with its `decodedBytes`,
+ * which are many times more.
+ */
+export function storedBytesIn({
+  result,
+  current,
+  decodedBytes = 0,
+}: Answer & { decodedBytes?: number }): number {
+  return Math.max(decodedBytes, (result ?? current?.value)?.length ?? 0);
 }

@@ -154,6 +154,25 @@ export const LOADS: Readonly<Record<string, Step>> = {
     },
   ),
 
+  /** Short actions and short keys take many times their bytes once they are decoded. Each call has its own connection. */
+  'transactions in JSON': atOnce(
+    (sizes) => ({
+      api: sizes.oneOf(['http', 'lines']),
+      lists: sizes.oneOf([false, true]),
+      calls: sizes.between(1, 16),
+    }),
+    (clients, { api, lists, calls }) => {
+      const body = {
+        then: lists
+          ? [{ delete: 't' }, { get: { prefix: STORED } }]
+          : Array.from({ length: 1_000 }, () => ({ get: 'a' })),
+      };
+      const call = (): Promise<unknown> =>
+        api === 'http' ? discard(clients.http(), 'POST', '/v1/txn', body) : clients.lines().call('txn', body);
+      return Promise.all(Array.from({ length: calls }, call));
+    },
+  ),
+
   'gRPC watches': watching((clients) => {
     const stream = clients.grpc().stream('etcdserverpb.Watch/Watch');
     return (key) => {

@@ -65,6 +65,14 @@ export const STORES: Readonly<Record<string, Step>> = {
     };
   },
 
+  'empty leases': () => ({
+    drawn: {},
+    run(clients) {
+      const [http, then] = [clients.http(), Array.from({ length: 1_000 }, () => ({ grant: HOUR_MS }))];
+      return clients.send(Infinity, 4, () => discard(http, 'POST', '/v1/txn', { then }));
+    },
+  }),
+
   /** Creates roles, and then users who each use a different selection of these roles. */
   accounts(sizes) {
     const prefixBytes = sizes.oneOf([16, 300, sizes.between(16, LIMITS.keyBytes)]);

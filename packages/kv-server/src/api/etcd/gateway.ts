@@ -24,7 +24,8 @@ import { HttpError } from '../http/http-error.ts';
 import { readBody, type Body } from '../http/read-body.ts';
 import { streamHeaders } from '../http/stream-headers.ts';
 import { ApiError } from '../shared/api-error.ts';
-import { readExactJson } from '../shared/json-document.ts';
+import { MAX_EXACT_VALUES, readExactJson } from '../shared/json-document.ts';
+import { parsedBytesOf } from '../shared/json-weight.ts';
 import { abortable } from '../shared/work.ts';
 
 /** The paths of etcd's JSON gateway under `/v3/`, and their gRPC methods. */
@@ -267,7 +268,14 @@ function etcdCallerIn(context: Context): Caller {
 
 /** Parses the messages in a request body. The body of a stream may have several, one after another. */
 async function requestsIn(body: Body, method: Method, service: KvService): Promise<unknown[]> {
-  return (await jsonIn(body, method, service)).map((value) => fromJson(method.request, value));
+  const { parsed } = service.memory;
+  const parsedBytes = parsedBytesOf(body.bytes, MAX_EXACT_VALUES * service.limitScale);
+  if (parsedBytes > 0) await parsed.acquire(parsedBytes);
+  try {
+    return (await jsonIn(body, method, service)).map((value) => fromJson(method.request, value));
+  } finally {
+    parsed.release(parsedBytes);
+  }
 }
 
 async function jsonIn({ bytes }: Body, { kind }: Method, service: KvService): Promise<readonly unknown[]> {

@@ -1,6 +1,8 @@
-import type { Outcome } from '@seaworthy/client/wire';
+import type { Outcome, Transaction } from '@seaworthy/client/wire';
 import { pause } from '@seaworthy/replica/internal';
 
+import { alwaysWritable } from '../../admission/semaphore.ts';
+import { leaseListBytes } from '../../machine/transactions/lease-list-bytes.ts';
 import {
   stream,
   unary,
@@ -11,7 +13,8 @@ import {
 } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { only } from '../shared/store-calls.ts';
+import { only, type Done } from '../shared/store-calls.ts';
+import { CallLists } from './call-lists.ts';
 import { etcdError } from './errors.ts';
 import { RETRY_MS, TIMEOUT_MS } from './execution.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
@@ -30,6 +33,8 @@ const MAX_RENEWALS = 64;
 const REQUIRED_LEADER_MS = 3_000;
 /** A keepalive stream fails when more than this many of its transactions are waiting for a leader. */
 const MAX_WAITING = 4_096;
+/** A list that takes less memory than this is sent like any other answer. */
+const SHORT_LIST_BYTES = 65_536;
 
 type Lease = Extract<Outcome, { did: 'lease' }>;
 
@@ -58,27 +63,47 @@ export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>>
       messages.leaseTimeToLiveResponse,
       async ({ ID, keys }, call) => {
         store.checkLeader(call);
-        const { outcomes, revision } = await store.query(
-          only({ do: 'lease', lease: knownOrNone(ID), keys }),
-          false,
-          call,
-        );
-        const lease = outcomes[0] as Lease;
-        const header = store.header(revision);
-        if (lease.ttlMs === 0) return { header, ID, TTL: -1 };
-        const TTL = Math.floor(lease.leftMs / 1_000);
-        return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: lease.keys };
+        const query = only({ do: 'lease', lease: knownOrNone(ID), keys });
+        return await listInTurn(store, query, false, call, ({ outcomes, revision }) => {
+          const lease = outcomes[0] as Lease;
+          const header = store.header(revision);
+          if (lease.ttlMs === 0) return { header, ID, TTL: -1 };
+          const TTL = Math.floor(lease.leftMs / 1_000);
+          return { header, ID, TTL, grantedTTL: secondsOf(lease.ttlMs), keys: lease.keys };
+        });
       },
     ),
-    LeaseLeases: unary(messages.nothing, messages.leasesResponse, async (_, call) => {
-      const { outcomes, revision } = await store.query(only({ do: 'leases' }), true, call);
-      const { leases } = outcomes[0] as Extract<Outcome, { did: 'leases' }>;
-      return {
-        header: store.header(revision),
-        leases: leases.map((lease) => ({ ID: store.leaseId(lease) })),
-      };
-    }),
+    LeaseLeases: unary(messages.nothing, messages.leasesResponse, (_, call) =>
+      listInTurn(store, only({ do: 'leases' }), true, call, ({ outcomes, revision }) => {
+        const { leases } = outcomes[0] as Extract<Outcome, { did: 'leases' }>;
+        return {
+          header: store.header(revision),
+          leases: leases.map((lease) => ({ ID: store.leaseId(lease) })),
+        };
+      }),
+    ),
   };
+}
+
+/** Runs a query that may list leases or their keys. A long list takes its memory first, as the list of a range does. */
+async function listInTurn<Response>(
+  store: EtcdStore,
+  query: Transaction,
+  serializable: boolean,
+  call: CallContext,
+  toResponse: (done: Done) => Response,
+): Promise<Response> {
+  const bytes = leaseListBytes(query, store.machine.leasedKeys);
+  if (bytes < SHORT_LIST_BYTES) return toResponse(await store.query(query, serializable, call));
+  await call.gate?.beginList();
+  // The call may have the node's turn, so it must not wait for its own client.
+  const caller = { ...call.caller, output: undefined };
+  const ungated = { ...call, caller, gate: undefined, whenWritable: alwaysWritable };
+  const lists = new CallLists(store, call, true);
+  return await lists.build(async () => {
+    await lists.take(bytes);
+    return toResponse(await store.query(query, serializable, ungated));
+  });
 }
 
 /** Grants a lease. If `id` is 0, the store chooses the id. */

@@ -20,7 +20,8 @@ import type { WatchCursor } from '../../service/watch/history-holds.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { checked } from '../shared/input.ts';
-import { readDocument, type JsonDocument } from '../shared/json-document.ts';
+import { MAX_VALUES, readDocument, type JsonDocument } from '../shared/json-document.ts';
+import { parsedBytesOf } from '../shared/json-weight.ts';
 import type { Execute } from '../shared/store-calls.ts';
 import type { Throttle } from '../shared/work.ts';
 import { holdForResponse } from './hold-for-response.ts';
@@ -193,14 +194,18 @@ export async function withBody(
     throw apiErrorOf(service.refused(refusal('value_too_large', message)));
   }
   let body: Body | null = null;
+  let parsedBytes = 0;
   const read: ReadBody = async (allocate) => {
     body = await readBody(context, service.limits.frameBytes, service.memory, allocate);
+    if (type === JSON_TYPE) parsedBytes = parsedBytesOf(body.bytes, MAX_VALUES);
+    if (parsedBytes > 0) await service.memory.parsed.acquire(parsedBytes);
     return body.bytes;
   };
   try {
     return await answer(read, type);
   } finally {
     (body as Body | null)?.free();
+    service.memory.parsed.release(parsedBytes);
   }
 }
 

@@ -4,7 +4,15 @@ import type { KvService } from '../../service/kv-service.ts';
 import { checked } from '../shared/input.ts';
 import { refuseAll } from '../shared/key-range.ts';
 import { AS_TEXT, doneMembers, itemsText } from '../shared/outcome-text.ts';
-import { compact, countKeys, firstOf, only, query, readPage, transact } from '../shared/store-calls.ts';
+import {
+  compact,
+  countKeys,
+  executeLarge,
+  firstOf,
+  only,
+  readPage,
+  transact,
+} from '../shared/store-calls.ts';
 import { readTransaction, transactionBody, transactionShell } from '../shared/transaction-body.ts';
 import { runInSteps } from '../shared/work.ts';
 import { executorOf, idempotencyKeyOf, throttleOf, withJson } from './dispatch.ts';
@@ -134,9 +142,7 @@ function transactionHandler(service: KvService): Handler {
       // response.
       const isRead = idempotencyKey.session === 0 && isReadOnly(transaction);
       const throttle = throttleOf(service);
-      const done = isRead
-        ? await query(executor, transaction)
-        : await transact(executor, transaction, throttle);
+      const done = await executeLarge(executor, isRead ? 'query' : 'txn', transaction, throttle);
       return jsonResponse(doneMembers(transaction, done, form), throttle);
     });
   };

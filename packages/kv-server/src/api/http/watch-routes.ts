@@ -105,7 +105,7 @@ async function* eventsOf(
   if (!page.retryable) yield `event: ${page.code}\ndata: ${JSON.stringify(page.body)}\n\n`;
 }
 
-function* pageText({ through, changes }: FeedPage, form: Form, withPrevious: boolean): JsonText {
+function* pageText({ through, isEmpty, changes }: FeedPage, form: Form, withPrevious: boolean): JsonText {
   let last = 0;
   for (const { revision, changes: together } of byRevision(changes)) {
     yield `id: ${revision}\ndata: `;
@@ -113,7 +113,7 @@ function* pageText({ through, changes }: FeedPage, form: Form, withPrevious: boo
     yield '\n\n';
     last = revision;
   }
-  if (changes.length === 0 || last < through) yield `id: ${through}\n\n`;
+  if (isEmpty || last < through) yield `id: ${through}\n\n`;
 }
 
 /**

@@ -103,6 +103,23 @@ async function open(options: Partial<KvServiceOptions> & { limiter?: number; wat
 }
 
 describe('a request line', () => {
+  it('with many values waits for memory before it is parsed, after earlier lines were answered', async () => {
+    const { client, service } = await open();
+    const { parsed, total } = service.memory;
+    parsed.tryTake(total);
+    const then = Array.from({ length: 100 }, () => ({ get: 'a' }));
+    const sender = client().send(
+      { op: 'put', key: 'a', value: '1' },
+      { op: 'txn', then },
+      { op: 'no', then },
+    );
+    await until('the transaction to wait', () => parsed.waiting === 1 && sender.answers.length === 1);
+    parsed.release(total);
+    await until('all answers', () => sender.answers.length === 3);
+    expect(sender.answers).toMatchObject([{}, { results: { length: 100 } }, { code: 'unknown_operation' }]);
+    expect(parsed.taken).toBe(0);
+  });
+
   it('can request each operation', async () => {
     const { client } = await open();
     const history = { createRevision: 1, modRevision: 1, version: 1 };

@@ -13,8 +13,9 @@ import type { RequestContext } from '../../service/request-context.ts';
 import type { WatchCursor } from '../../service/watch/history-holds.ts';
 import { ApiError, apiErrorOf } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
-import { readDocument } from '../shared/json-document.ts';
+import { MAX_VALUES, readDocument } from '../shared/json-document.ts';
 import { chunksOf, textOf, type JsonText } from '../shared/json-text.ts';
+import { parsedBytesOf } from '../shared/json-weight.ts';
 import { byRevision, changesText, type Form, type Members } from '../shared/outcome-text.ts';
 import type { Execute } from '../shared/store-calls.ts';
 import { admitWatch, type FeedPage, type WatchFeed } from '../shared/watch-feed.ts';
@@ -215,7 +216,7 @@ export class LineConnection {
     const known = this.#watches.get(watch);
     try {
       for (let page = first; known !== undefined && this.#watches.has(watch); page = await known.feed.read())
-        if (page.changes.length > 0) await this.#write(known.write(page));
+        if (!page.isEmpty) await this.#write(known.write(page));
     } catch (error) {
       if (this.#watches.has(watch)) await this.#write(lineOf({ watch, ...this.#explain(error) }));
     }
@@ -231,7 +232,10 @@ export class LineConnection {
         if (isBlank(line)) continue;
         this.#lastRequestAt = clock.monotonicNow();
         if (!budget.passes(1)) await new Promise<void>((resolve) => budget.later(1, resolve));
-        const request = await this.#read(line);
+        const parsedBytes = parsedBytesOf(line, MAX_VALUES);
+        // Other clients may be waiting for that memory, so it must not be held while earlier answers are written.
+        if (parsedBytes > 0) await this.#answer(together.splice(0));
+        const request = await (parsedBytes > 0 ? this.#readInTurn(line, parsedBytes) : this.#read(line));
         if (!mayJoin(together, request)) {
           await this.#answer(together);
           together = [];
@@ -241,6 +245,18 @@ export class LineConnection {
     } finally {
       await this.#answer(together);
     }
+  }
+
+  /** Parses a request once there is memory for its parsed form, which stays taken until the request has run. */
+  async #readInTurn(line: Uint8Array, parsedBytes: number): Promise<LineRequest> {
+    const { parsed } = this.#options.service.memory;
+    const release = (): void => parsed.release(parsedBytes);
+    await parsed.acquire(parsedBytes);
+    const { id, run } = await this.#read(line).catch((error: unknown) => {
+      release();
+      throw error;
+    });
+    return { id, kind: 'alone', run: (client) => run(client).finally(release) };
   }
 
   /**

@@ -11,6 +11,7 @@ import { consistency, encoding } from '../shared/schemas.ts';
 import {
   compact,
   countKeys,
+  executeLarge,
   increment,
   only,
   query,
@@ -159,10 +160,12 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
     txn: operation('alone', transactionShell.shape, async (given, { execute, throttle }, document) => {
       const { encoding: as, keyEncoding, ...plain } = given;
       const transaction = await runInSteps(readTransaction(document, plain, given), throttle);
-      const isRead = isReadOnly(transaction);
-      const done = isRead
-        ? await query(execute, transaction)
-        : await transact(execute, transaction, throttle);
+      const done = await executeLarge(
+        execute,
+        isReadOnly(transaction) ? 'query' : 'txn',
+        transaction,
+        throttle,
+      );
       return doneMembers(transaction, done, { encoding: as, keyEncoding });
     }),
     watch: operation(

@@ -14,7 +14,8 @@ const SHORT_BYTES = 64;
 export const MAX_VALUES = 16_384;
 export const MAX_DEPTH = 32;
 /** The corresponding limits for the etcd API, whose transactions may be wider and deeper. */
-const EXACT_LIMITS = { values: 65_536, depth: 390 } as const;
+export const MAX_EXACT_VALUES = 65_536;
+const EXACT_LIMITS = { values: MAX_EXACT_VALUES, depth: 390 } as const;
 const LIMITS = { values: MAX_VALUES, depth: MAX_DEPTH } as const;
 const VALUES_PER_TICK = 1_024;
 /**

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import type { Action, KeyChange, KeyItem, KeyState, Outcome, Transaction } from '@seaworthy/client/wire';
 
 import { listText, valueMembers, type JsonText } from './json-text.ts';
-import type { Done } from './store-calls.ts';
+import { itemsAt, type LazyDone } from './store-calls.ts';
 import { fromBytes, type Encoding } from './values.ts';
 
 /** The encodings of keys and values in a response. Bytes that are not valid UTF-8 always use base64. */
@@ -43,7 +43,7 @@ function itemMembers(item: KeyItem, form: Form, withValue = true, type?: 'put' |
   };
 }
 
-export function itemsText(items: readonly KeyItem[], form: Form, withValues = true): JsonText {
+export function itemsText(items: Iterable<KeyItem>, form: Form, withValues = true): JsonText {
   return listText(items, (item) => itemMembers(item, form, withValues));
 }
 
@@ -57,43 +57,39 @@ export function keysMembers(keys: readonly Uint8Array[], form: Form): Members {
 }
 
 /** The result of a transaction. */
-export function doneMembers(transaction: Transaction, done: Done, form: Form): Members {
+export function doneMembers(transaction: Transaction, done: LazyDone, form: Form): Members {
   const { succeeded, revision } = done;
   return { succeeded, revision, results: resultsText(transaction, done, form) };
 }
 
 /** The result of each action of the branch that ran. */
-function resultsText(
-  transaction: Transaction,
-  { succeeded, outcomes }: { readonly succeeded: boolean; readonly outcomes: readonly Outcome[] },
-  form: Form,
-): JsonText {
-  const actions = succeeded ? transaction.then : transaction.else;
-  return listText(outcomes.entries(), ([at, outcome]) =>
-    outcomeMembers(actions[at] as Action, outcome, form),
+function resultsText(transaction: Transaction, done: LazyDone, form: Form): JsonText {
+  const actions = done.succeeded ? transaction.then : transaction.else;
+  return listText(done.outcomes.entries(), ([at, outcome]) =>
+    outcomeMembers(actions[at] as Action, outcome, done, form),
   );
 }
 
-function outcomeMembers(action: Action, outcome: Outcome, form: Form): Members {
+function outcomeMembers(action: Action, outcome: Outcome<number>, done: LazyDone, form: Form): Members {
   const { did } = outcome;
   const wantsPrevious = 'previous' in action && action.previous;
   switch (did) {
     case 'get': {
       const withValues = action.do === 'get' && action.want === 'values';
-      const items = itemsText(outcome.items, form, withValues);
+      const items = itemsText(itemsAt(outcome.items, done), form, withValues);
       return { did, items, count: outcome.count, more: outcome.next !== null };
     }
     case 'put':
     case 'append': {
-      const before = outcome.previous === null ? null : itemMembers(outcome.previous, form);
+      const before = outcome.previous === null ? null : itemMembers(done.itemAt(outcome.previous), form);
       return { did, previous: wantsPrevious ? before : undefined };
     }
     case 'delete': {
-      const previous = wantsPrevious ? itemsText(outcome.previous, form) : undefined;
+      const previous = wantsPrevious ? itemsText(itemsAt(outcome.previous, done), form) : undefined;
       return { did, deleted: outcome.deleted, previous };
     }
     case 'choose': {
-      const results = resultsText(action as Extract<Action, { do: 'choose' }>, outcome, form);
+      const results = resultsText(action as Extract<Action, { do: 'choose' }>, { ...done, ...outcome }, form);
       return { did, succeeded: outcome.succeeded, results };
     }
     case 'lease': {
@@ -110,25 +106,27 @@ function outcomeMembers(action: Action, outcome: Outcome, form: Form): Members {
 /** The changes of one revision, which were applied atomically. */
 export interface RevisionChanges {
   readonly revision: number;
-  readonly changes: readonly KeyChange[];
+  /** They must be iterated to their end before the next revision is taken. */
+  readonly changes: Iterable<KeyChange>;
 }
 
 /** Groups changes, which must be in revision order, by revision. */
-export function* byRevision(changes: readonly KeyChange[]): Generator<RevisionChanges> {
-  for (let start = 0; start < changes.length;) {
-    const revision = revisionOf(changes[start]);
-    let end = start + 1;
-    while (end < changes.length && revisionOf(changes[end]) === revision) end++;
-    yield { revision, changes: changes.slice(start, end) };
-    start = end;
+export function* byRevision(changes: Iterable<KeyChange>): Generator<RevisionChanges> {
+  const rest = changes[Symbol.iterator]();
+  let next = rest.next();
+  function* changesOf(revision: number): Generator<KeyChange> {
+    for (; next.done !== true && next.value.item.modRevision === revision; next = rest.next())
+      yield next.value;
+  }
+  for (let last = 0; next.done !== true;) {
+    const revision = next.value.item.modRevision;
+    if (revision <= last) throw new RangeError(`the changes of revision ${last} were not all read`);
+    yield { revision, changes: changesOf(revision) };
+    last = revision;
   }
 }
 
-function revisionOf(change: KeyChange | undefined): number {
-  return change?.item.modRevision ?? 0;
-}
-
-export function changesText(changes: readonly KeyChange[], form: Form, withPrevious: boolean): JsonText {
+export function changesText(changes: Iterable<KeyChange>, form: Form, withPrevious: boolean): JsonText {
   return listText(changes, ({ item, previous }) => {
     const isDeleted = item.version === 0;
     const now = itemMembers(item, form, !isDeleted, isDeleted ? 'delete' : 'put');

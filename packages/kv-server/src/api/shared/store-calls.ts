@@ -1,3 +1,4 @@
+import { decodeOutcomesLazily, type LazyOutcomes } from '@seaworthy/client/internal';
 import {
   type Action,
   type Answer,
@@ -28,6 +29,9 @@ export interface Done {
   readonly outcomes: readonly Outcome[];
 }
 
+/** A {@link Done} that may have thousands of keys, and is kept while a client reads it. */
+export type LazyDone = Omit<Done, 'outcomes'> & LazyOutcomes;
+
 /** Larger transactions are encoded in throttled steps. */
 const LARGE_BYTES = 262_144;
 
@@ -37,11 +41,32 @@ export async function transact(
   transaction: Transaction,
   throttle?: Throttle,
 ): Promise<Done> {
+  return doneOf(await commit(execute, transaction, throttle));
+}
+
+async function commit(execute: Execute, transaction: Transaction, throttle?: Throttle): Promise<Answer> {
   const body =
     throttle === undefined || bytesOf(transaction) <= LARGE_BYTES
       ? encodeTransaction(transaction)
       : await encodeTransactionInSteps(transaction, throttle);
-  return doneOf(await execute({ op: 'txn', body }));
+  return await execute({ op: 'txn', body });
+}
+
+/** Executes a transaction that a client has composed, so that both it and its result may be large. */
+export async function executeLarge(
+  execute: Execute,
+  op: 'txn' | 'query',
+  transaction: Transaction,
+  throttle: Throttle,
+): Promise<LazyDone> {
+  const { succeeded, revision, result } = await (op === 'txn'
+    ? commit(execute, transaction, throttle)
+    : execute({ op, body: encodeTransaction(transaction), serializable: false }));
+  return { succeeded, revision, ...decodeOutcomesLazily(result) };
+}
+
+export function* itemsAt(offsets: readonly number[], { itemAt }: LazyOutcomes): Generator<KeyItem> {
+  for (const offset of offsets) yield itemAt(offset);
 }
 
 /** Executes a read-only transaction. */
@@ -58,13 +83,13 @@ export function only(...actions: readonly Action[]): Transaction {
 }
 
 /** The outcome of the first action, which must be of kind `did`. */
-export function firstOf<Did extends Outcome['did']>(
-  { outcomes }: Done,
+export function firstOf<Did extends Outcome['did'], Item>(
+  { outcomes }: { readonly outcomes: readonly Outcome<Item>[] },
   did: Did,
-): Extract<Outcome, { did: Did }> {
+): Extract<Outcome<Item>, { did: Did }> {
   const [outcome] = outcomes;
   if (outcome?.did !== did) throw new TypeError(`the store returned no outcome for ${did}`);
-  return outcome as Extract<Outcome, { did: Did }>;
+  return outcome as Extract<Outcome<Item>, { did: Did }>;
 }
 
 /** Reads a key, either now or at `revision`. Fails with `key_not_found` if the key does not exist. */
@@ -126,7 +151,8 @@ export interface PageRequest {
 export interface Page {
   /** The revision that was read. */
   readonly revision: number;
-  readonly items: readonly KeyItem[];
+  /** They can be iterated only once. */
+  readonly items: Iterable<KeyItem>;
   /**
    * The first key of the next page or, in reverse order, the key before which the next page begins. Null after the last
    * page.
@@ -137,9 +163,11 @@ export interface Page {
 export async function readPage(execute: Execute, request: PageRequest): Promise<Page> {
   const { range, limit, revision, reverse, keysOnly, serializable } = request;
   const want = keysOnly ? 'keys' : 'values';
-  const done = await query(execute, only({ do: 'get', range, limit, revision, reverse, want }), serializable);
+  const body = encodeTransaction(only({ do: 'get', range, limit, revision, reverse, want }));
+  const answer = await execute({ op: 'query', body, serializable });
+  const done = decodeOutcomesLazily(answer.result);
   const { items, next } = firstOf(done, 'get');
-  return { revision: revision === 0 ? done.revision : revision, items, next };
+  return { revision: revision === 0 ? answer.revision : revision, items: itemsAt(items, done), next };
 }
 
 /** The throttle cost of counting one page of keys, which takes about as long as reading this many bytes. */

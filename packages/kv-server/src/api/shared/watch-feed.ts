@@ -1,10 +1,5 @@
-import {
-  type Changes,
-  decodeChanges,
-  encodeWatch,
-  type KeyChange,
-  type WatchRequest,
-} from '@seaworthy/client/wire';
+import { decodeChangesLazily } from '@seaworthy/client/internal';
+import { encodeWatch, type KeyChange, type WatchRequest } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core/internal';
 
 import { Semaphore } from '../../admission/semaphore.ts';
@@ -16,6 +11,7 @@ import { only, query, type Execute } from './store-calls.ts';
 
 /** A long poll returns an empty page after this long without a change. */
 const WAIT_MS = 15_000;
+const NO_CHANGES: Uint8Array = new Uint8Array(0);
 
 /** The maximum number of concurrent watches, across all clients that do not use the native protocol. */
 export const MAX_WATCHERS = 5_000;
@@ -50,7 +46,9 @@ export function admitWatch(limiter: Semaphore, { memoryGuard }: KvService, feed:
 export interface FeedPage {
   readonly since: number;
   readonly through: number;
-  readonly changes: Changes;
+  readonly isEmpty: boolean;
+  /** They are decoded one at a time, because a page of short keys would otherwise take twenty times its bytes. */
+  readonly changes: Iterable<KeyChange>;
 }
 
 /**
@@ -62,7 +60,8 @@ export class WatchFeed {
   readonly #request: Pick<WatchRequest, 'range' | 'previous' | 'only'>;
   /** The next revision to deliver. If undefined, {@link begin} starts after the current revision. */
   #since: number | undefined;
-  #changes: KeyChange[] = [];
+  /** The encoded changes of the latest page. */
+  #page = { bytes: NO_CHANGES };
   readonly #cursor = new WatchCursor();
 
   constructor(execute: Execute, request: Pick<WatchRequest, 'range' | 'previous' | 'only'>, since?: number) {
@@ -97,7 +96,7 @@ export class WatchFeed {
   /** Waits for changes for up to `waitMs`. Rejects with an {@link ApiError} if the watch cannot continue. */
   async read(waitMs: number = WAIT_MS): Promise<FeedPage> {
     // Release the last page. Otherwise the consumer's variables would keep it alive until the next page arrives.
-    this.#changes.length = 0;
+    this.#page.bytes = NO_CHANGES;
     const since = this.#since ?? 0;
     const body = owned(encodeWatch({ ...this.#request, since, waitMs }));
     const answer = await this.#execute({ op: 'watch', body }, this.#cursor).catch((error: unknown) => {
@@ -105,8 +104,9 @@ export class WatchFeed {
       throw error;
     });
     this.#since = answer.revision + 1;
-    this.#changes = [...decodeChanges(answer.result ?? new Uint8Array(0))];
-    return { since, through: answer.revision, changes: this.#changes };
+    const page = (this.#page = { bytes: answer.result ?? NO_CHANGES });
+    const changes = { [Symbol.iterator]: () => decodeChangesLazily(page.bytes) };
+    return { since, through: answer.revision, isEmpty: page.bytes.length === 0, changes };
   }
 
   /** Makes reads return at once, and lets the store free the compacted changes that the feed has not read. */

@@ -54,3 +54,44 @@ it("a list of etcd's JSON gives its memory back once it has been sent", async ()
   }
   expect(JSON.parse(text.split('\n')[1] as string)).toMatchObject({ result: { events: { length: 3 } } });
 });
+
+it.each([
+  ['/v1/txn', { then: Array.from({ length: 1_000 }, () => ({ get: 'k' })) }],
+  ['/v3/kv/txn', { compare: Array.from({ length: 128 }, () => ({ key: 'aw==' })) }],
+])('%s waits for memory before it parses many values, unlike a long string', async (path, body) => {
+  const { server } = await setUp();
+  const { parsed, total } = server.service.memory;
+  const post = async (to: string, json: object): Promise<number> => {
+    const headers = { 'content-type': 'application/json' };
+    return (await fetch(server.clientUrl + to, { method: 'POST', headers, body: JSON.stringify(json) }))
+      .status;
+  };
+  parsed.tryTake(total);
+  const status = post(path, body);
+  await until('the request to wait', () => parsed.waiting === 1);
+  expect(await post('/v1/txn', { then: [{ put: 'other', value: JSON.stringify(body) }] })).toBe(200);
+  parsed.release(total);
+  expect(await status).toBe(200);
+  await until('the memory to be released', () => parsed.taken === 0);
+});
+
+it('a long list of leases counts at its decoded size, and takes turns with other lists', async () => {
+  const { server, post } = await setUp();
+  const kv = await connect({ endpoints: server.clientUrl, timeoutMs: 60_000 });
+  onTestFinished(() => kv.close());
+  const then = Array.from({ length: 1_000 }, () => ({ grant: 600_000 }));
+  for (let round = 0; round < 2; round++) await kv.transaction({ then });
+  const { lists, output } = server.service.memoryGuard;
+
+  const add = vi.spyOn(output, 'add');
+  await (await fetch(`${server.clientUrl}/v1/leases`)).json();
+  expect(add).toHaveBeenCalledWith(2_000 * 64);
+
+  lists.turns.tryTake(1);
+  vi.spyOn(lists, 'hasRoom').mockReturnValue(false);
+  const listed = post('lease/leases', {});
+  await until('the list to wait', () => lists.turns.waiting === 1);
+  lists.turns.release(1);
+  expect(await (await listed).json()).toMatchObject({ leases: { length: 2_000 } });
+  await until('the memory to be released', () => lists.heldBytes + lists.turns.taken === 0);
+});
