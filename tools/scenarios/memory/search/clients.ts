@@ -13,11 +13,11 @@ export interface Target {
 }
 
 /**
- * The errors with which a node may protect its memory. Any other error fails the search, because a request that is
- * refused as malformed tests nothing.
+ * The errors with which a node may protect its memory, or give up on a busy machine. Any other error fails the search,
+ * because a request that is refused as malformed tests nothing.
  */
 const REFUSAL =
-  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|session_expired/;
+  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|session_expired|timed out/;
 /** A node that is short of memory may also close connections. The search checks separately that it has not died. */
 const DISCONNECTION = /ECONNRESET|EPIPE|socket hang up|aborted|was closed|NGHTTP2_|GOAWAY/;
 

@@ -195,6 +195,12 @@ export const LOADS: Readonly<Record<string, Step>> = {
 /** Comes last, because it empties the store. */
 export const deletion = atOnce(
   (sizes) => ({ previous: sizes.oneOf([0, 1]) }),
-  (clients, { previous }) =>
-    clients.grpc().call('etcdserverpb.KV/DeleteRange', ...ALL_STORED, numberField(3, previous)),
+  (clients, { previous }) => {
+    const remove = (withPrevious: number): Promise<unknown> =>
+      clients.grpc().call('etcdserverpb.KV/DeleteRange', ...ALL_STORED, numberField(3, withPrevious));
+    // A deletion that returns the previous values is not split, so it may exceed the limit on a transaction's keys.
+    return remove(previous).catch((error: Error) =>
+      previous === 1 && error.message.includes('--max-transaction-keys') ? remove(0) : Promise.reject(error),
+    );
+  },
 );
