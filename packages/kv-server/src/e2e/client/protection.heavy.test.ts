@@ -6,6 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { SECRET as secret, ServerCluster } from '../../testing/server-cluster.ts';
 import type { KvServer } from '../../server/kv-server.ts';
 import type { KvServerOptions } from '../../server/server-options.ts';
+import { AWAITS_ACCESS } from '../../service/refusals.ts';
 
 const rootPassword = 'the first password';
 const ROOT = { user: 'root', password: rootPassword };
@@ -146,6 +147,8 @@ describe('a client port that other machines can reach', () => {
     await cluster.stop(...NAMES);
     const n1 = await cluster.start('n1', exposed);
     expect(await statusOfRead(n1)).toBe(503);
+    // A node that still replays its log answers 503 as well, so the status alone proves nothing.
+    expect(n1.service.privileges.guard.whyClosed).toBe(AWAITS_ACCESS);
     await Promise.all(['n2', 'n3'].map((name) => cluster.start(name, { secret })));
     await expect(n1.ready()).rejects.toThrow('--root-password-file');
   });
