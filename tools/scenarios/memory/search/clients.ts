@@ -17,9 +17,13 @@ export interface Target {
  * because a request that is refused as malformed tests nothing.
  */
 const REFUSAL =
-  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|session_expired|timed out/;
-/** A node that is short of memory may also close connections. The search checks separately that it has not died. */
-const DISCONNECTION = /ECONNRESET|EPIPE|socket hang up|aborted|was closed|NGHTTP2_|GOAWAY/;
+  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|session_expired|timed out|outcome_unknown/;
+/**
+ * A node that is short of memory may also close connections. It refuses a new one with `busy` in HTTP/1.1, which an
+ * HTTP/2 client reports as a protocol error. The search checks separately that the node has not died.
+ */
+const DISCONNECTION =
+  /ECONNRESET|EPIPE|socket hang up|aborted|was closed|NGHTTP2_|GOAWAY|ERR_HTTP2_(ERROR Protocol error|STREAM_CANCEL)/;
 
 /** The connections of one step of the search, and the outcomes of their requests. */
 export class Clients {

@@ -49,6 +49,21 @@ describe('the first bytes of a connection', () => {
     expect(Buffer.concat((await request.toArray()) as Buffer[]).equals(body)).toBe(true);
   });
 
+  it('count if they arrived while the node was too busy to read them', async () => {
+    const { client, server } = await pair();
+    const clock = new VirtualClock();
+    const deferred: (() => void)[] = [];
+    clock.defer = (run) => void deferred.push(run);
+    const told: boolean[] = [];
+    sniffProtocol(server, clock, (isHttp2) => told.push(isHttp2));
+    client.write('PRI * HTTP/2.0\r\n');
+    // After a long tick, the event loop fires its timers before it reads from sockets.
+    clock.advance(3_000);
+    await expect.poll(() => told.length, { timeout: 20_000 }).toBe(1);
+    for (const run of deferred) run();
+    expect(told).toEqual([true]);
+  });
+
   it('are not required: a silent connection that stays open is treated as HTTP/1.1', async () => {
     const clock = new VirtualClock();
     const told: boolean[] = [];

@@ -15,14 +15,18 @@ const TIMEOUT_MS = 3_000;
  */
 export function sniffProtocol(socket: Socket, clock: Clock, onProtocol: (isHttp2: boolean) => void): void {
   let received: Buffer = Buffer.alloc(0);
+  let isFinished = false;
   const finish = (isHttp2: boolean): void => {
+    if (isFinished || socket.destroyed) return;
+    isFinished = true;
     cancel();
     socket.off('data', onData).off('end', leave).off('close', cancel);
     socket.pause();
     if (received.length > 0) socket.unshift(received);
     onProtocol(isHttp2);
   };
-  const cancel = clock.schedule(TIMEOUT_MS, () => finish(false));
+  // Deferred, so that after a long tick of the event loop, a preface that arrived meanwhile is read first.
+  const cancel = clock.schedule(TIMEOUT_MS, () => clock.defer(() => finish(false)));
   const onData = (piece: Buffer): void => {
     received = received.length === 0 ? piece : Buffer.concat([received, piece]);
     const length = Math.min(SNIFFED_BYTES, received.length);
