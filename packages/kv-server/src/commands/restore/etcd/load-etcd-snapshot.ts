@@ -59,7 +59,7 @@ export async function loadEtcdSnapshot(file: FileHandle, options: SourceOptions)
       `history  watches can resume at revisions ${store.since + 2} to ${store.revision + 2}; others get "compacted"`,
       `leases   ${leases.length}, with ${leasedKeys} keys; each ${renewal}`,
       keepsAccess
-        ? `access   ${access.users.size} users, ${access.roles.size} roles; authentication is ${access.isOn ? 'on' : 'off'}`
+        ? `access   ${access.users.size} users, ${access.roles.size} roles, which take ${Math.ceil(access.bytes / MIB)} MiB; authentication is ${access.isOn ? 'on' : 'off'}`
         : 'access   left out; authentication is off',
       "left out etcd's members, alarms and login tokens, and data of its v2 API",
     ],
