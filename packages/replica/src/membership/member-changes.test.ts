@@ -118,3 +118,28 @@ it('the leader refuses the second of two removals that together would leave no m
   status.configuration = configuration(['n1', 'n2', 'n4'].map(nodeId));
   await expect(removal).rejects.toMatchObject({ code: 'quorum_at_risk' });
 });
+
+it('the leader adds no more than 32 members that have not been started', async () => {
+  const status = { ...leaderStatus(), configuration: configuration(['n1', 'n2'].map(nodeId)) };
+  const changeMembership = (added: MembershipChange[]): void => {
+    const { voters, learners } = status.configuration;
+    status.configuration = configuration(voters, [...learners, ...added.map(({ id }) => id)]);
+  };
+  const changes = new MemberChanges({
+    mode: { kind: 'invited' },
+    clock: new VirtualClock(),
+    random: new SeededRandom(1),
+    timeouts: peerTimeoutsFor(),
+    remedies: { reachNode: '' },
+    node: { id: status.id, status: () => status, changeMembership },
+    memberIdentity: () => ({ identity: 'own' }),
+    addressOf: () => null,
+    factsOf: () => ({}),
+    send: () => Promise.reject(new Error('nobody listens')),
+  } as unknown as MemberChangesOptions);
+  const add = (port: number): Promise<unknown> =>
+    changes.execute({ type: 'add', address: `n3:${port}`, role: 'voter', replaces: null, unstarted: true });
+  for (let port = 1; port <= 32; port++) await add(port);
+  await expect(add(33)).rejects.toMatchObject({ code: 'not_joinable' });
+  expect(status.configuration.learners).toHaveLength(32);
+});

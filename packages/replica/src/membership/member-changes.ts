@@ -46,6 +46,11 @@ export interface MemberChangesOptions extends Pick<MembershipOptions, 'name' | '
 }
 
 const RETRY_MS = 50;
+/**
+ * Every node keeps dialling each unstarted member, and every change logs the whole configuration, so hundreds of them
+ * would exhaust a small node. Other members need no such limit, because each of them takes a running node.
+ */
+const MAX_UNSTARTED = 32;
 
 /** Executes membership changes on the leader, and forwards them to the leader on a follower. */
 export class MemberChanges {
@@ -272,6 +277,11 @@ export class MemberChanges {
     const id = unstartedId(role, this.#options.random);
     await this.#apply(() => {
       this.#assertFree(address, id);
+      if (this.#members().filter((other) => roleOfUnstarted(other) !== null).length >= MAX_UNSTARTED)
+        throw new MembershipError(
+          'not_joinable',
+          `${MAX_UNSTARTED} members have not been started yet, which is the limit; start or remove one of them`,
+        );
       return [{ type: 'add-learner', id, address }];
     });
     return this.#added(id);
