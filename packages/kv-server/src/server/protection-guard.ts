@@ -28,8 +28,8 @@ import type { CompleteOptions } from './server-options.ts';
 
 const CHECK_MS = 50;
 /**
- * How many election timeouts a starting node waits for a leader, who may know that access control has been turned off,
- * before the node judges by its own data.
+ * How many election timeouts a starting node waits to catch up, once it has applied entries that it did not know to be
+ * committed. A later entry may turn access control off again.
  */
 const PATIENCE = 6;
 
@@ -45,7 +45,7 @@ const TURN_ON =
 
 export interface ProtectionHost {
   readonly machine: Pick<KvStateMachine, 'access'>;
-  readonly member: () => Pick<Member<unknown>, 'node' | 'transport'>;
+  readonly member: () => Pick<Member<unknown>, 'node' | 'transport' | 'committed'>;
   /** Whether the node has caught up with a leader since its start. */
   readonly hasCaughtUp: () => boolean;
   readonly service: () => Pick<KvService, 'leads' | 'privileges'>;
@@ -161,8 +161,10 @@ export class ProtectionGuard {
   start(): void {
     const { clock, electionTimeoutMs = DEFAULT_ELECTION_TIMEOUT_MS } = this.#options;
     const patientUntil = clock.monotonicNow() + PATIENCE * electionTimeoutMs;
+    const { node, committed } = this.#host.member();
+    const stored = Math.max(committed?.index ?? 0, node?.status().applied ?? 0);
     const check = (): void => {
-      const why = this.#verdict(clock.monotonicNow() >= patientUntil);
+      const why = this.#verdict(stored, clock.monotonicNow() >= patientUntil);
       if (why === undefined) this.#cancel = clock.schedule(CHECK_MS, check);
       else if (why === null) this.#hasPassed = true;
       else this.#host.onRefused(new RaftError('invalid_argument', why));
@@ -175,12 +177,16 @@ export class ProtectionGuard {
     this.#cancel();
   }
 
-  /** The reason to refuse the start, null to let it pass, or undefined if it is too early to tell. */
-  #verdict(isImpatient: boolean): string | null | undefined {
+  /**
+   * The reason to refuse the start, null to let it pass, or undefined if it is too early to tell. `stored` is the last
+   * entry that the node's own data shows to be committed.
+   */
+  #verdict(stored: number, isImpatient: boolean): string | null | undefined {
     if (this.#host.hasCaughtUp()) return this.whyUnfit;
     // A node that was restarted without the cluster's secret never reaches a leader, but it holds the keys.
     const { applied = 0, commit = Infinity } = this.#host.member().node?.status() ?? {};
-    return (isImpatient && applied >= commit ? this.#whyPeersUnfit : null) ?? undefined;
+    const mayJudge = applied === stored || (isImpatient && applied >= commit);
+    return (mayJudge ? this.#whyPeersUnfit : null) ?? undefined;
   }
 
   get #whyPeersUnfit(): string | null {

@@ -91,10 +91,10 @@ describe('the peer port', () => {
     await expect(members.add('127.0.0.1:1')).rejects.toThrow('--secret-file');
   });
 
-  it('stops a member that restarts without the secret, although it reaches no leader', async () => {
+  it('stops a member that restarts without the secret, and waits for no leader to do so', async () => {
     await cluster.startThree({ secret, rootPassword });
     await cluster.stop('n3');
-    expect(await failureOf('n3', { electionTimeoutMs: 50 })).toContain('--secret-file');
+    expect(await failureOf('n3', { electionTimeoutMs: 60_000 })).toContain('--secret-file');
     await restart('n3', { secret });
   });
 
