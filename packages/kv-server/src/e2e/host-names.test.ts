@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 import { freePort } from '@seaworthy/test-support';
-import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 
 import { HostCheck } from '../api/shared/host-check.ts';
 import { GRPC } from '../api/grpc/status.ts';
@@ -54,6 +54,16 @@ it.each([
   const empty = new Uint8Array(5);
   const path = '/etcdserverpb.Maintenance/Status';
   expect(await grpcStatus(server.clientUrl, path, empty, { ':authority': authority })).toBe(status);
+});
+
+it('a starting node cannot know yet whether access control is on, so its refusal is temporary', async () => {
+  const isCurrent = vi.spyOn(server.service, 'isCurrent', 'get').mockReturnValue(false);
+  onTestFinished(() => isCurrent.mockRestore());
+  for (const headers of [{}, UPGRADE])
+    expect(await ask(`${server.clientUrl}/v1/status`, { ...headers, host: FOREIGN })).toMatch(/^503 /);
+  const path = '/etcdserverpb.Maintenance/Status';
+  const status = await grpcStatus(server.clientUrl, path, new Uint8Array(5), { ':authority': FOREIGN });
+  expect(status).toBe(GRPC.unavailable);
 });
 
 it('with access control, a program may use any host name', async () => {

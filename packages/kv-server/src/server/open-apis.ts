@@ -79,7 +79,11 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   service.memoryGuard.output.onDrop = (message) =>
     onWarning({ component: 'clients', code: 'slow_reader', message });
   const meter = monitor.meters.grpc;
-  const hosts = new HostCheck({ ...options, isAccessControlOn: () => service.privileges.guard.isOn });
+  const hosts = new HostCheck({
+    ...options,
+    isAccessControlOn: () => service.privileges.guard.isOn,
+    isCurrent: () => service.isCurrent,
+  });
   const grpc = new GrpcApi({
     hosts,
     service,

@@ -6,7 +6,7 @@ import type { TrackedConnection } from '../../admission/connection-limiter.ts';
 import { Semaphore, type Waiter } from '../../admission/semaphore.ts';
 import { callerAt, withScheme, type Caller } from '../../service/auth/caller.ts';
 import { rememberLast } from '../../util/remember-last.ts';
-import { UNKNOWN_HOST } from '../shared/host-check.ts';
+import { STILL_STARTING, UNKNOWN_HOST } from '../shared/host-check.ts';
 import { CallGate, CallQueues } from './call-gate.ts';
 import type { Header } from './http2/hpack.ts';
 import { encodeHeaders } from './http2/hpack.ts';
@@ -113,7 +113,12 @@ export class GrpcConnection implements TrackedConnection {
       return IGNORE_STREAM;
     }
     if (hosts?.refuses(this.#socket, read.host) === true)
-      return refuse(stream, new GrpcError('permissionDenied', UNKNOWN_HOST));
+      return refuse(
+        stream,
+        hosts.isProvisional
+          ? new GrpcError('unavailable', STILL_STARTING)
+          : new GrpcError('permissionDenied', UNKNOWN_HOST),
+      );
     if (Number.isNaN(read.timeoutMs))
       return refuse(stream, new GrpcError('internal', 'malformed grpc-timeout'));
     const method = methods.get(read.path);

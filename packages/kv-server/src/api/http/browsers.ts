@@ -6,7 +6,7 @@
 import type { IncomingMessage } from 'node:http';
 
 import { isOfAllowedOrigin } from '../../service/auth/caller.ts';
-import { isOnLoopback, UNKNOWN_HOST, type HostCheck } from '../shared/host-check.ts';
+import { isOnLoopback, STILL_STARTING, UNKNOWN_HOST, type HostCheck } from '../shared/host-check.ts';
 import { HttpError } from './http-error.ts';
 
 const FORM_CONTENT_TYPES = /^\s*(?:$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data)/i;
@@ -28,7 +28,8 @@ export function whyBrowserRefused(request: IncomingMessage, hosts: HostCheck): H
 
 /** Returns the error for a request whose host name is refused whoever has sent it, or null for any other request. */
 export function whyHostRefused({ socket, headers }: IncomingMessage, hosts: HostCheck): HttpError | null {
-  return hosts.refuses(socket, headers.host) ? forbidden(UNKNOWN_HOST) : null;
+  if (!hosts.refuses(socket, headers.host)) return null;
+  return hosts.isProvisional ? new HttpError('busy', STILL_STARTING) : forbidden(UNKNOWN_HOST);
 }
 
 function forbidden(why: string): HttpError {

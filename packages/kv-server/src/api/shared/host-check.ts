@@ -8,11 +8,16 @@ const PRIVATE_NAME = /^[^.]*$|\.(?:localhost|local|internal|home\.arpa|svc)$/;
 export const UNKNOWN_HOST =
   'requests under this host name are refused, because a web page could have sent them. Add the name to --allowed-hosts of the server';
 
+export const STILL_STARTING =
+  'this server has not caught up since its start, and serves this host name only if access control is on or --allowed-hosts lists it';
+
 export interface HostCheckOptions {
   /** The public names of this server that the operator has listed. A name may begin with `*`. */
   readonly allowedHosts?: readonly string[] | undefined;
   readonly advertiseClients?: string | undefined;
   readonly isAccessControlOn: () => boolean;
+  /** Whether the server has caught up since its start. */
+  readonly isCurrent?: () => boolean;
 }
 
 /**
@@ -23,14 +28,21 @@ export class HostCheck {
   readonly #patterns: readonly string[];
   readonly #hasList: boolean;
   readonly #isAccessControlOn: () => boolean;
+  readonly #isCurrent: HostCheckOptions['isCurrent'];
   /** Most requests name the same host, which then need not be parsed again. */
   #lastKnown = '';
 
-  constructor({ allowedHosts = [], advertiseClients = '', isAccessControlOn }: HostCheckOptions) {
+  constructor({ allowedHosts = [], advertiseClients = '', isAccessControlOn, isCurrent }: HostCheckOptions) {
     const advertised = URL.canParse(advertiseClients) ? [new URL(advertiseClients).hostname] : [];
     this.#patterns = [...allowedHosts, ...advertised].map((name) => name.toLowerCase().replace(/\.$/, ''));
     this.#hasList = allowedHosts.length > 0;
     this.#isAccessControlOn = isAccessControlOn;
+    this.#isCurrent = isCurrent;
+  }
+
+  /** Whether clients should retry after {@link refuses}, because the server may yet learn that access control is on. */
+  get isProvisional(): boolean {
+    return this.#isCurrent?.() === false;
   }
 
   /**
