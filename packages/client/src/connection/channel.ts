@@ -87,6 +87,10 @@ export class Channel implements LinkOwner {
       onMiss: (error) => {
         this.#failure = error;
       },
+      onRefused: (error) => {
+        for (const call of this.#queue.splice(0)) call.refuse(error);
+        for (const wait of this.#readyWaits) wait.fail(error);
+      },
     });
     this.#probe = new LeaderProbe(options, (link) => {
       this.#moveTo(link);

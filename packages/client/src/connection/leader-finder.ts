@@ -30,6 +30,8 @@ export interface LeaderFinderHooks {
   onFound(link: Link): void;
   /** An attempt did not produce a link. */
   onMiss(error: SeaworthyError): void;
+  /** All endpoints have refused the handshake, so the waiting calls must fail. */
+  onRefused(error: SeaworthyError): void;
 }
 
 /** The leader according to one server. */
@@ -75,6 +77,8 @@ export class LeaderFinder implements LinkOwner {
   readonly #overdue = new Map<Endpoint, Link>();
   /** The endpoints tried in this search, with the time of the first attempt. */
   readonly #firstTriedAt = new Map<Endpoint, number>();
+  /** The endpoints that have refused the handshake in this search. */
+  readonly #refusing = new Set<Endpoint>();
   #timer: Cancel | undefined;
   #cursor = 0;
   #misses = 0;
@@ -97,6 +101,7 @@ export class LeaderFinder implements LinkOwner {
     this.#attempts.clear();
     this.#overdue.clear();
     this.#firstTriedAt.clear();
+    this.#refusing.clear();
   }
 
   /** Resets the backoff after a successful request. */
@@ -158,7 +163,20 @@ export class LeaderFinder implements LinkOwner {
   }
 
   onClose(link: Link, error: SeaworthyError): void {
+    if (isSeaworthyError(error.cause) && error.cause.code === 'invalid_request')
+      this.#noteRefusal(link, error);
     if (!this.#takeOverdue(link)) this.#moveOn(link, error);
+  }
+
+  /**
+   * A client that no endpoint has ever admitted is set up wrongly, and retrying would only hide that. A client that has
+   * been connected keeps trying, so that a proxy's passing fault does not end its watches and leases.
+   */
+  #noteRefusal(link: Link, { message }: SeaworthyError): void {
+    const { book, endpoints } = this.#options;
+    this.#refusing.add(link.endpoint);
+    if (endpoints.every((each) => this.#refusing.has(each) && book.nodeAt(each) === undefined))
+      this.#hooks.onRefused(new SeaworthyError('invalid_request', message));
   }
 
   /** Forgets `link` if it is an overdue attempt, and returns whether it was. */

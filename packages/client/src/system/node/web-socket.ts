@@ -2,6 +2,7 @@
 import { removeGlobalRequire } from './global-require.ts';
 import { WebSocket, type ClientOptions, type RawData } from 'ws';
 
+import { SeaworthyError } from '../../errors.ts';
 import { NATIVE_PROTOCOL, PARTS_PROTOCOL } from '../../wire/index.ts';
 import type { Cancel, ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import type { Security } from '../security.ts';
@@ -100,8 +101,12 @@ const ADVICE: Readonly<Record<string, string>> = {
 };
 
 function explain(cause: Error): Error {
-  const advice = ADVICE[/response: (\d+)$/.exec(cause.message)?.[1] ?? ''];
-  return advice === undefined ? cause : new Error(`${cause.message}; ${advice}`, { cause });
+  const status = /response: (\d+)$/.exec(cause.message)?.[1] ?? '';
+  if (ADVICE[status] === undefined) return cause;
+  const message = `${cause.message}; ${ADVICE[status]}`;
+  return status === '403'
+    ? new SeaworthyError('invalid_request', message, { cause })
+    : new Error(message, { cause });
 }
 
 /**
