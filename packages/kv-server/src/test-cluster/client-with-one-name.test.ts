@@ -49,12 +49,12 @@ describe.runIf(process.platform === 'linux')('a client that is given a single ho
   ])('reaches the healthy node among the addresses of that name (%o)', async ({ first, hasTls }) => {
     const port = await freePort();
     const files = certificates();
-    const tls = hasTls ? { tls: { read: () => files } } : {};
+    const named = hasTls ? { tls: { read: () => files } } : { allowedHosts: [NAME] };
     const cluster = await ServerCluster.create();
     onTestFinished(() => cluster.close());
     await cluster.setMembers('alone', 'absent');
-    await cluster.start('alone', { ...tls, listenClients: { host: ALONE, port } });
-    await (await cluster.start('healthy', { ...tls, listenClients: { host: HEALTHY, port } })).ready();
+    await cluster.start('alone', { ...named, listenClients: { host: ALONE, port } });
+    await (await cluster.start('healthy', { ...named, listenClients: { host: HEALTHY, port } })).ready();
     await listenSilently(port);
     resolveTo(first, '::1', REFUSING, first === ALONE ? SILENT : ALONE, HEALTHY);
 

@@ -264,7 +264,7 @@ describe('access control', () => {
     await change({ do: 'add-token', id: 't', user: 'u', hash, ttlMs: 1_000, note: '' });
     const listed = new Accounts(service.privileges, machine, new SeededRandom(1)).tokens(caller('root'));
     clock.runDeferred();
-    expect(await listed).toEqual([{ id: 't', user: 'u', note: '', leftMs: 1_000 }]);
+    expect([...(await listed)]).toEqual([{ id: 't', user: 'u', note: '', leftMs: 1_000 }]);
     const token = { ...HOST, authorization: 'Bearer t.wrong' };
     expect(await who(token)).toBeNull();
     clock.advance(2_000);
