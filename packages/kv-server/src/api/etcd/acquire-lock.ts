@@ -1,5 +1,7 @@
+import type { Cancel } from '@seaworthy/core';
 import { owned } from '@seaworthy/core/internal';
 
+import { noMemory } from '../grpc/message-reader.ts';
 import { pastDeadline, type CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
@@ -14,6 +16,8 @@ const NOTHING = new Uint8Array(0);
 const DEFAULT_TTL_SECONDS = 60;
 /** Renewal interval of that lease while the client waits. */
 const RENEWAL_MS = 20_000;
+/** The pause after a waiter's watch was cancelled. A node that has no memory for the watch would cancel it again. */
+const REWATCH_MS = 200;
 
 /** An entry in a lock's queue, which exists as long as its lease does. */
 export interface LockHolder {
@@ -37,6 +41,22 @@ export function prefixOf(name: Uint8Array): Buffer {
 }
 
 /**
+ * Reserves memory for the name of a lock or an election, or throws. The keys, ranges and encoded requests that a call
+ * derives from the name take about as much as a watch on both ends of its prefix.
+ */
+export function reserveName(store: EtcdStore, name: Uint8Array): Cancel {
+  const release = store.service.memoryGuard.reserveWatchKeys(2 * name.length);
+  if (release === null) throw noMemory();
+  return release;
+}
+
+interface LockRequest {
+  readonly name: Uint8Array;
+  readonly lease: Int;
+  readonly value: Uint8Array;
+}
+
+/**
  * The lock recipe of etcd's `concurrency` package: puts a key for the lease under `name`, then waits until
  * all keys with a lower create revision are deleted. Each waiter watches only its predecessor, which avoids a
  * thundering herd.
@@ -45,11 +65,17 @@ export function prefixOf(name: Uint8Array): Buffer {
  */
 export async function acquireLock(
   store: EtcdStore,
-  {
-    name,
-    lease: wanted,
-    value,
-  }: { readonly name: Uint8Array; readonly lease: Int; readonly value: Uint8Array },
+  request: LockRequest,
+  call: CallContext,
+  onGone: (listener: () => void) => void,
+): Promise<LockHolder> {
+  const release = reserveName(store, request.name);
+  return await waitInQueue(store, request, call, onGone).finally(release);
+}
+
+async function waitInQueue(
+  store: EtcdStore,
+  { name, lease: wanted, value }: LockRequest,
   call: CallContext,
   onGone: (listener: () => void) => void,
 ): Promise<LockHolder> {
@@ -152,7 +178,7 @@ function whenDeleted(
       // The watch filters out puts, so every event is a deletion.
       sendShared: end,
       send: ({ canceled }) => {
-        if (canceled === true) end();
+        if (canceled === true) store.clock.schedule(REWATCH_MS, end);
       },
       end,
       fail: end,

@@ -3,7 +3,7 @@ import { owned } from '@seaworthy/core/internal';
 import { stream, unary, type Method } from '../grpc/method.ts';
 import type { CallContext } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
-import { prefixEnd, prefixOf, acquireLock } from './acquire-lock.ts';
+import { prefixEnd, prefixOf, acquireLock, reserveName } from './acquire-lock.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import * as messages from './messages.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
@@ -54,12 +54,14 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
       return { header: store.header() };
     }),
     Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }, call) => {
-      const kv = await leaderOf(store, name, call);
+      const release = reserveName(store, name);
+      const kv = await leaderOf(store, name, call).finally(release);
       if (kv === undefined) throw new GrpcError('unknown', 'election: no leader');
       return { header: store.header(), kv };
     }),
     Observe: stream(messages.leaderRequest, messages.leaderResponse, (outgoing, call) => {
       let changes: WatchStream | null = null;
+      let release = (): void => undefined;
       let last = 0;
       let observer = call;
       const sendLeader = async (name: Uint8Array): Promise<void> => {
@@ -72,6 +74,7 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
       return {
         onMessage: (request) => {
           if (changes !== null) throw new GrpcError('invalidArgument', 'Observe takes one request');
+          release = reserveName(store, request.name);
           const name = owned(request.name);
           const refresh = (): void => void sendLeader(name).catch((error: unknown) => outgoing.fail(error));
           // Any change under the prefix may have changed the leader.
@@ -95,7 +98,10 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
           changes.onMessage(watchRequest.complete({ create_request }));
         },
         onEnd: () => undefined,
-        onGone: () => changes?.onGone(),
+        onGone: () => {
+          changes?.onGone();
+          release();
+        },
       };
     }),
     Resign: unary(messages.resignRequest, messages.onlyHeader, async ({ leader }, call) => {

@@ -16,6 +16,7 @@ import type { Http2Stream, StreamListener } from './http2/stream.ts';
 import { traceIn } from '@seaworthy/client/wire';
 import type { GrpcApiOptions } from './grpc-api.ts';
 import { IGNORE_STREAM, GrpcCall, refuse } from './grpc-call.ts';
+import { UNCOUNTED_BYTES } from './message-reader.ts';
 import { GrpcError, noMemoryForStream } from './status.ts';
 
 /**
@@ -135,6 +136,13 @@ export class GrpcConnection implements TrackedConnection {
       return refuse(stream, noMemoryForStream());
     }
     const { caller, needsLeader } = read;
+    // A call keeps these headers while it is open, and their length is the client's choice.
+    const keptBytes = (caller.authorization?.length ?? 0) + read.host.length + read.encoding.length;
+    const release = keptBytes > UNCOUNTED_BYTES ? service.memoryGuard.reserveWatchKeys(keptBytes) : undefined;
+    if (release === null) {
+      meter.end('unavailable', 0);
+      return refuse(stream, noMemoryForStream());
+    }
     const onProgress = (): void => {
       gate?.noteAnswer();
       begun.extendDeadline();
@@ -156,7 +164,7 @@ export class GrpcConnection implements TrackedConnection {
       context,
       untilDrained: this.#untilDrained,
       onMessage: this.#onMessage,
-      onOver: this.#onOver,
+      onOver: release === undefined ? this.#onOver : this.#releasing(release),
     });
     this.#calls.add(begun);
     if (isLongRunning) this.#streams.count++;
@@ -241,6 +249,13 @@ export class GrpcConnection implements TrackedConnection {
     if (this.#calls.delete(call) && call.isLongRunning) this.#streams.count--;
     this.#backpressure.release();
   };
+
+  #releasing(release: Cancel): (call: GrpcCall) => void {
+    return (call) => {
+      release();
+      this.#onOver(call);
+    };
+  }
 
   readonly #check = (): void => {
     const now = this.#options.clock.monotonicNow();

@@ -1,5 +1,6 @@
 import { connect } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
+import { GrpcClient } from '@seaworthy/test-support/clients';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { startAlone } from '../../testing/server-cluster.ts';
@@ -26,6 +27,21 @@ it('a native watch reserves memory for its key until it ends', async () => {
   expect(release).not.toHaveBeenCalled();
   await events.return();
   await until('the memory to be released', () => release.mock.calls.length > 0);
+});
+
+it('a gRPC call reserves memory for a long token until it ends, and is refused without it', async () => {
+  const { server } = await setUp();
+  const grpc = new GrpcClient(new URL(server.clientUrl).host);
+  onTestFinished(() => grpc.close());
+  const release = vi.fn();
+  vi.spyOn(server.service.memoryGuard, 'reserveWatchKeys').mockReturnValueOnce(release).mockReturnValue(null);
+  const status = (): Promise<unknown> => grpc.call('etcdserverpb.Maintenance/Status');
+  grpc.token = 't'.repeat(10_000);
+  await status();
+  await until('the memory to be released', () => release.mock.calls.length > 0);
+  await expect(status()).rejects.toThrow('too little memory');
+  grpc.token = 'short';
+  await status();
 });
 
 it("a transaction of etcd's JSON holds request memory for its decoded size", async () => {
