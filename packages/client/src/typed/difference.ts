@@ -39,7 +39,7 @@ function own(fields: Fields, name: PropertyKey): unknown {
   return Object.hasOwn(fields, name) ? fields[name] : undefined;
 }
 
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   if (value === null || (typeof value === 'number' && !Number.isFinite(value))) return String(value);
   if (typeof value !== 'object') return typeof value;
   if (Array.isArray(value)) return 'array';

@@ -6,6 +6,7 @@ import { isInQueue } from '../wire/index.ts';
 import { differenceOf } from './difference.ts';
 import { andThen, type MaybePromise } from './maybe-promise.ts';
 import type { StandardSchema, Validation } from './standard-schema.ts';
+import { deleteFields, unseenFields } from './stripped-fields.ts';
 
 /** How a scope validates and types its values. */
 export interface ScopeOptions<Input = unknown, Output = Input> {
@@ -59,6 +60,37 @@ export class JsonCodec<Input, Output> {
           throw refusal('cannot be stored as JSON', second.issues);
         });
       });
+    });
+  }
+
+  /**
+   * Throws `invalid_value` if replacing the JSON `stored`, which the program has read, with `next` would lose a field
+   * that the schema strips. A field that the schema reads and renames is not lost: without it, the output differs.
+   */
+  checkKeepsFields(key: Bytes, stored: string, next: string): MaybePromise<void> {
+    const parse = (): unknown => parseJson(stored, undefined);
+    const [old, written] = [parse(), parseJson(next, undefined)];
+    // Most writes keep every field, and need no further run of the schema.
+    if (unseenFields(old, written, written).length === 0) return;
+    return andThen(this.#validate(parse()), (read) => {
+      if (read.issues !== undefined) return;
+      let checking: MaybePromise<void> = undefined;
+      for (const paths of unseenFields(old, read.value, written))
+        checking = andThen(checking, () =>
+          andThen(this.#validate(deleteFields(parse(), paths)), (without) => {
+            if (without.issues !== undefined || differenceOf(read.value, without.value, true) !== null)
+              return;
+            const message = 'use a schema that keeps unknown fields, such as z.looseObject';
+            const why = 'in the store has a field that the schema strips, and that this write would lose';
+            throw errorOf(
+              'invalid_value',
+              key,
+              why,
+              paths.map((path) => ({ message, path })),
+            );
+          }),
+        );
+      return checking;
     });
   }
 

@@ -1,6 +1,7 @@
 import { invalidArgument } from '../errors.ts';
-import type { Bytes } from '../keys/bytes.ts';
+import { keyBytes, type Bytes } from '../keys/bytes.ts';
 import { checkNoOptions, type Draft, type DraftItem, type DraftListOptions } from '../keys/draft.ts';
+import { binaryString } from '../util/byte-strings.ts';
 import type { Condition } from '../wire/index.ts';
 import type { JsonCodec, TypedItem } from './json-codec.ts';
 import { andThen, type MaybePromise } from './maybe-promise.ts';
@@ -13,6 +14,8 @@ export class TypedDraft<Input, Output = Input> {
   /** The writes that wait for an asynchronous schema. Later calls wait for them, which keeps the order. */
   #writing: MaybePromise<void> = undefined;
   #hasEnded = false;
+  /** The JSON that was last read from each key, which a later `put` of that key replaces. */
+  readonly #read = new Map<string, string>();
 
   /** @internal Runs a transaction's function, and waits until its writes are validated. */
   static async run<Input, Output, Result>(
@@ -40,7 +43,8 @@ export class TypedDraft<Input, Output = Input> {
   async get(key: Bytes, options?: never): Promise<TypedItem<Output, DraftItem> | null> {
     checkNoOptions('tx.get', options);
     const own = snapshotOf(key);
-    return await this.#codec.decodeOrNull(await andThen(this.#writing, () => this.#draft.get(own)));
+    const item = await andThen(this.#writing, () => this.#draft.get(own));
+    return item === null ? null : await this.#decode(item);
   }
 
   /** See {@link Draft.list}. It never skips an invalid value, because the writes may depend on every key. */
@@ -49,17 +53,21 @@ export class TypedDraft<Input, Output = Input> {
   ): AsyncGenerator<TypedItem<Output, DraftItem>, void, undefined> {
     checkHasValues(options);
     for await (const item of await andThen(this.#writing, () => this.#draft.list(options)))
-      yield await this.#codec.decode(item);
+      yield await this.#decode(item);
   }
 
   /**
-   * Throws `invalid_argument` if the value does not fit the schema. With an asynchronous schema, the transaction fails
-   * with that error instead.
+   * Throws `invalid_argument` if the value does not fit the schema, and `invalid_value` if the value that was read from
+   * this key has a field that the schema strips. With an asynchronous schema, the transaction fails with that error
+   * instead.
    */
   put(key: Bytes, value: Input, options?: Parameters<Draft['put']>[2]): void {
     this.#checkIsOpen('put');
     const own = snapshotOf(key);
-    const text = this.#codec.encode(own, value);
+    const stored = this.#read.get(binaryString(keyBytes(own)));
+    const text = andThen(this.#codec.encode(own, value), (json) =>
+      stored === undefined ? json : andThen(this.#codec.checkKeepsFields(own, stored, json), () => json),
+    );
     if (text instanceof Promise) text.catch(() => undefined);
     this.#write(() => andThen(text, (json) => this.#draft.put(own, json, options)));
   }
@@ -68,6 +76,7 @@ export class TypedDraft<Input, Output = Input> {
     this.#checkIsOpen('delete');
     checkNoOptions('tx.delete', options);
     const own = snapshotOf(key);
+    this.#read.delete(binaryString(keyBytes(own)));
     this.#write(() => this.#draft.delete(own));
   }
 
@@ -75,6 +84,12 @@ export class TypedDraft<Input, Output = Input> {
   check(condition: Condition<Bytes>): void {
     this.#checkIsOpen('check');
     this.#draft.check(condition);
+  }
+
+  async #decode(item: DraftItem): Promise<TypedItem<Output, DraftItem>> {
+    const typed = await this.#codec.decode(item);
+    this.#read.set(binaryString(item.keyBytes), item.text);
+    return typed;
   }
 
   #write(write: () => MaybePromise<void>): void {

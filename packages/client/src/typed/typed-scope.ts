@@ -119,6 +119,7 @@ export class TypedScope<Input, Output = Input> {
   ): Promise<TypedCasResult<Output>> {
     const conditions = conditionsOf(expected);
     const [own, text] = await this.#entry(key, value);
+    if (expected !== null && 'text' in expected) await this.#codec.checkKeepsFields(own, expected.text, text);
     const result = await this.#keys.cas(own, conditions, text, options);
     return { ...result, current: await this.#codec.decodeOrNull(result.current) };
   }

@@ -247,3 +247,40 @@ it('a number that JavaScript would round is refused, and never written back', as
   expect(item?.text).toBe(text);
   expect(() => item?.json()).toThrow(/round the number 1234567890123456789; store it as a string/);
 });
+
+describe('a stored field that the schema strips', () => {
+  const team = z.object({ size: z.number(), members: z.array(user) });
+  const slowTeam = team.refine(() => Promise.resolve(true));
+
+  it.each([
+    [team, { size: 1, members: [], email: 'a@b' }, ['email']],
+    [slowTeam, { size: 1, members: [ADA, { ...BOB, email: 'a@b' }] }, ['members', 1, 'email']],
+  ])('is not lost when the value is read and written back (%#)', async (schema, stored, path) => {
+    const plain = newScope();
+    await plain.put('a', JSON.stringify(stored));
+    const teams = plain.scope('', { schema });
+    const item = (await teams.get('a'))!;
+    const next = { size: 2, members: item.value.members.slice(1) };
+    const writes = [
+      () => teams.cas('a', item, next),
+      () => teams.transaction((tx) => tx.get(Buffer.from('a')).then(() => tx.put('a', next))),
+      () => teams.transaction((tx) => all(tx.list()).then(() => tx.put('a', next))),
+    ];
+    for (const write of writes)
+      await expect(write()).rejects.toMatchObject({ code: 'invalid_value', key: 'a', issues: [{ path }] });
+    expect((await plain.get('a'))?.json()).toEqual(stored);
+  });
+
+  it('differs from a field that the program removes, or that the schema renames', async () => {
+    const plain = newScope();
+    await plain.put('a', '{"fullName":"Ada","note":"x"}');
+    const schema = z.preprocess(
+      (old: { name?: string; fullName?: string }) => ({ ...old, name: old.name ?? old.fullName }),
+      z.object({ name: z.string(), note: z.string().optional() }),
+    );
+    await plain.scope('', { schema }).transaction(async (tx) => {
+      tx.put('a', { name: (await tx.get('a'))!.value.name });
+    });
+    expect((await plain.get('a'))?.text).toBe('{"name":"Ada"}');
+  });
+});
