@@ -28,7 +28,7 @@ export async function exportKeys(context: CommandContext, prefix: string | undef
       last = line;
     }
   } catch (error) {
-    // A pipeline has the exit code of `import`, which would take no output at all for an empty range.
+    // A pipeline has the exit code of `import`, which cannot see otherwise that the export has failed.
     printer.text(`${toJson({ more: true })}\n`);
     throw error;
   }

@@ -43,9 +43,12 @@ export function* readItems(
   { partial = false }: { readonly partial?: boolean } = {},
 ): Generator<ImportItem> {
   const reader = new JsonReader(json, { exactNumbers: false });
-  const refusePart = (why: string): void => {
-    if (!partial) throw new UsageError(`${why}. To import only this part, add --partial`);
+  const refusePart = (why: string, purpose = 'import only this part'): void => {
+    if (!partial) throw new UsageError(`${why}. To ${purpose}, add --partial`);
   };
+  // A pipeline has the exit code of `import`, so nothing else would report that the command before it has failed.
+  if (!reader.hasMore())
+    refusePart('the input is empty, so the command that wrote it found no key or failed', 'accept that');
   let last: unknown;
   const checkNextPage = (following?: unknown): void => {
     if (isPage(last) && typeof last['next'] === 'string' && !mayBePage(last['next'], following))

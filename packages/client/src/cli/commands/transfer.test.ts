@@ -119,7 +119,14 @@ it('import takes a part of a range only with --partial', async () => {
   from.server.onRequest = (received) => received.reply(refusal('permission_denied'));
   const failed = await from.cli('export');
   expect(failed.code).toBe(1);
-  const parts = [cut, failed.stdout, failed.stdout + GOOD, `{"items":[${GOOD}],"next":"/v1/kv?from=b"}`];
+  const parts = [
+    '',
+    '\n',
+    cut,
+    failed.stdout,
+    failed.stdout + GOOD,
+    `{"items":[${GOOD}],"next":"/v1/kv?from=b"}`,
+  ];
   for (const stdin of parts) {
     const { code, stderr } = await to.run({ args: ['import'], stdin });
     expect([code, stderr]).toEqual([2, expect.stringContaining('add --partial')]);

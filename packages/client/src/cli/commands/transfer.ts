@@ -45,7 +45,10 @@ export function addTransferCommands(program: Command, context: CommandContext): 
     .description('write keys and values from JSON Lines, in the format that `export` prints')
     .argument('[file]', 'default: standard input')
     .option('--skip-existing', 'do not overwrite existing keys')
-    .option('--partial', 'accept an export that was cut off, or a listing that has further pages')
+    .option(
+      '--partial',
+      'accept empty input, an export that was cut off, or a listing that has further pages',
+    )
     .addOption(encodingOption())
     .addHelpText(
       'after',
