@@ -314,3 +314,8 @@ it.each([
     expect(await readdir(dirname(file))).toHaveLength(1);
   },
 );
+
+it.each(['--keep=2', '--every=1h', '--serializable'])('backup verify refuses %s', async (flag) => {
+  const { code, stderr } = await runProgram({ args: ['backup', 'verify', await newFile(), flag] });
+  expect([code, stderr]).toEqual([2, expect.stringContaining('backup verify has no option')]);
+});

@@ -71,9 +71,13 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .description('read a backup and check that it can be restored')
     .argument('<file>')
     .option('--key-file <file>', KEY_FILE)
-    .action((file: string, flags: BackupFlags) =>
-      verify(context, file, { ...backup.opts<BackupFlags>(), ...flags }),
-    );
+    .action((file: string, flags: BackupFlags) => {
+      // The parser accepts the options of `backup` for its subcommand too.
+      const all = { ...backup.opts<BackupFlags>(), ...flags };
+      const other = Object.keys(all).find((name) => name !== 'keyFile');
+      if (other !== undefined) throw new UsageError(`backup verify has no option --${other}; leave it out`);
+      return verify(context, file, all);
+    });
   // Set this last, because subcommands that are added afterwards would inherit it.
   backup.allowExcessArguments();
 }
