@@ -17,7 +17,7 @@ export interface Target {
  * because a request that is refused as malformed tests nothing.
  */
 const REFUSAL =
-  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|session_expired|timed out|outcome_unknown/;
+  /quota_exceeded|database space exceeded|too[ _]large|too many requests|busy|memory|set a limit|compacted|observe again|session_expired|timed out|outcome_unknown/;
 /**
  * A node that is short of memory may also close connections. It refuses a new one with `busy` in HTTP/1.1, which an
  * HTTP/2 client reports as a protocol error. The search checks separately that the node has not died.

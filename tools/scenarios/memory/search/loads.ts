@@ -8,6 +8,8 @@ import { fitting, LIMITS, nameOf, type Sizes } from './sizes.ts';
 import { type Step, STORED } from './step.ts';
 
 const MOST_CLIENTS = 60;
+/** A lock's key is its name, a slash, and the lease's id in hexadecimal. */
+const LEASE_SUFFIX_BYTES = 17;
 const ALL_STORED = [textField(1, STORED), textField(2, endOf(STORED))];
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -170,6 +172,19 @@ export const LOADS: Readonly<Record<string, Step>> = {
       const call = (): Promise<unknown> =>
         api === 'http' ? discard(clients.http(), 'POST', '/v1/txn', body) : clients.lines().call('txn', body);
       return Promise.all(Array.from({ length: calls }, call));
+    },
+  ),
+
+  /** The calls stay open, and each derives several keys from its name. */
+  'locks and elections': atOnce(
+    (sizes) => ({
+      method: sizes.oneOf(['v3lockpb.Lock/Lock', 'v3electionpb.Election/Observe']),
+      nameBytes: sizes.between(16, LIMITS.keyBytes - LEASE_SUFFIX_BYTES),
+      calls: sizes.between(1, 100),
+    }),
+    (clients, { method, nameBytes, calls }) => {
+      const [grpc, name] = [clients.grpc(), textField(1, nameOf('q', 0, nameBytes))];
+      return Promise.all(Array.from({ length: calls }, () => grpc.call(method, name)));
     },
   ),
 
