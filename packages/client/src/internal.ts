@@ -10,5 +10,3 @@ export { EncodingError, pemIn, toUtf8 } from './text/to-utf8.ts';
 export { isGarbled } from './util/byte-strings.ts';
 export { unknownVariables } from './util/variables.ts';
 export { nearest, suggestionFor } from './util/nearest.ts';
-export { decodeOutcomesLazily, type LazyOutcomes } from './wire/lazy-items.ts';
-export { decodeChangesLazily } from './wire/watch.ts';

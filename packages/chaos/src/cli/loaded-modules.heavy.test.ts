@@ -11,7 +11,8 @@ const LIST_MODULES = new URL('./list-modules.test.support.mjs', import.meta.url)
 const STORE_OR_SIMULATOR =
   /\/packages\/(?:kv-server|client|replica|storage-fs|transport-ws|core\/\w+\/testing|chaos\/\w+\/(?:seaworthy|simulator))\//;
 /** The small helpers that the runner shares with the client. */
-const SHARED = /\/client\/\w+\/(?:internal|util\/(?:nearest|byte-strings)|text\/[\w-]+|bench\/histogram)\./;
+const SHARED =
+  /\/client\/\w+\/(?:internal|util\/(?:nearest|byte-strings|variables)|text\/[\w-]+|bench\/histogram)\./;
 
 let folder: string;
 

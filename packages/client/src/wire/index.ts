@@ -88,6 +88,7 @@ export {
 } from './transaction.ts';
 export {
   decodeChanges,
+  decodeChangesLazily,
   decodeWatch,
   encodeChange,
   encodePause,
@@ -108,6 +109,7 @@ export {
   type PlainAction,
   type PlainTransaction,
 } from './plain.ts';
+export { decodeOutcomesLazily, type LazyOutcomes } from './lazy-items.ts';
 export { Session } from './session.ts';
 export { decodeTrace, encodeTrace, TRACE_BYTES, traceIn, type TraceContext } from './trace.ts';
 export { isInQueue, numberOfLease } from './lease-ids.ts';

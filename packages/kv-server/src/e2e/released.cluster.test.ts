@@ -60,7 +60,7 @@ describe('data that was written by build 0fd5ceb', () => {
     n1.start();
     await new Writer(n1).write();
     for (const node of [n2, n3]) node.start(...list);
-    expect(await n1.refusal()).toMatch(/n\d leads another cluster that has n1 as a member/);
+    expect(await n1.refusal()).toMatch(/n\d of another cluster has n1 as a member/);
     await writer.write();
     // n1 has continued as a cluster of one, and can no longer be merged with the others.
     n1.start(...list);

@@ -39,7 +39,8 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
   bug('rights-cached-after-revoke', 'a cache of rights outlives the revocation of a permission', STALE, {
     file: ACCESS,
     find: 'user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE),',
-    replace: '(user.cached ??= user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE)),',
+    replace:
+      '((user as { cached?: any }).cached ??= user.roles.map((role) => this.#roles.get(role) ?? NO_ROLE)),',
   }),
   bug('login-outlives-password', 'a login stays valid after its password was changed', STALE, {
     file: ACCESS,

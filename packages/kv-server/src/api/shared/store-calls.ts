@@ -1,12 +1,13 @@
-import { decodeOutcomesLazily, type LazyOutcomes } from '@seaworthy/client/internal';
 import {
   type Action,
   type Answer,
   decodeOutcomes,
+  decodeOutcomesLazily,
   encodeTransaction,
   type KeyItem,
   type KeyRange,
   type KeyState,
+  type LazyOutcomes,
   type Outcome,
   type Request,
   type Transaction,

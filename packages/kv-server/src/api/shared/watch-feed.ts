@@ -1,5 +1,4 @@
-import { decodeChangesLazily } from '@seaworthy/client/internal';
-import { encodeWatch, type KeyChange, type WatchRequest } from '@seaworthy/client/wire';
+import { decodeChangesLazily, encodeWatch, type KeyChange, type WatchRequest } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core/internal';
 
 import { Semaphore } from '../../admission/semaphore.ts';
