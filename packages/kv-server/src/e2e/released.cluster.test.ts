@@ -65,7 +65,7 @@ describe('data that was written by build 0fd5ceb', () => {
     // n1 has continued as a cluster of one, and can no longer be merged with the others.
     n1.start(...list);
     expect(await n1.refusal()).toMatch(
-      /cannot add n2, n3.* If they already form a cluster, .* start with an empty one/,
+      /n1 of a different cluster than n\d .* move it away and start with an empty directory/,
     );
     await n1.empty();
     n1.start(...list);
