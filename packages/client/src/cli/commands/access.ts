@@ -13,7 +13,8 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
       'after',
       '\nTo protect a cluster: create a user with the role root, then turn access control on:\n' +
         '  seaworthy user set admin --role root\n  seaworthy access on\n' +
-        'From then on, use --user admin, or SEAWORTHY_TOKEN.',
+        'From then on, use --user admin, or SEAWORTHY_TOKEN.\n' +
+        'If access control is on without the strict rules, seaworthy access on --strict selects them.',
     );
   access
     .command('status')
