@@ -23,6 +23,7 @@ export { isAlone } from './node/membership-options.ts';
 export { Member, type MemberProgram } from './node/member.ts';
 export { Scrubber } from './node/scrubber.ts';
 export { MembershipError, type ChangeRefusal, type StartRefusal } from './membership/errors.ts';
+export { MAX_UNSTARTED } from './membership/member-changes.ts';
 export { laterId, nameOf, roleOfUnstarted, uniquePart, unstartedId } from './membership/member-id.ts';
 export type { MemberList, MemberStatus } from './membership/member-list.ts';
 export { membersOf } from './membership/member-reconciler.ts';

@@ -50,7 +50,7 @@ const RETRY_MS = 50;
  * Every node keeps dialling each unstarted member, and every change logs the whole configuration, so hundreds of them
  * would exhaust a small node. Other members need no such limit, because each of them takes a running node.
  */
-const MAX_UNSTARTED = 32;
+export const MAX_UNSTARTED = 32;
 
 /** Executes membership changes on the leader, and forwards them to the leader on a follower. */
 export class MemberChanges {

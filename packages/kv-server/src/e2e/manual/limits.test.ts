@@ -1,4 +1,5 @@
 import { DEFAULT_LIMITS, MAX_ACTIONS, MAX_DEPTH, WIDE_SHAPE } from '@seaworthy/client/wire';
+import { MAX_UNSTARTED } from '@seaworthy/replica/internal';
 import { ManualPage } from '@seaworthy/test-support';
 import { expect, it } from 'vitest';
 
@@ -53,6 +54,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'keys of one lease': [flag('max-transaction-keys')],
   'leases that expire at once': [MAX_OVER, MAX_OVER_KEYS],
   'users, roles, tokens': [MAX_NAMES],
+  'members that have not been started': [MAX_UNSTARTED],
   'version of a key': [MAX_VERSION],
   'other numbers': [0, Number.MAX_SAFE_INTEGER],
   'conditions and actions': [MAX_ACTIONS],
@@ -66,6 +68,8 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'time for which it keeps them for a watch that takes none': [MAX_HOLD_MS],
   'HTTP and line watches of a node': [MAX_WATCHERS],
   'keys of all watches, beyond 512 bytes for each watch': [],
+  'names of open lock and election calls, beyond 256 bytes each': [],
+  'tokens of open gRPC calls, if longer than 1 KiB': [],
   'a revision of more than 4 MiB in a watch': [],
   "a list of leases, or of a lease's keys, of more than 4 MiB": [],
   'HTTP body, WebSocket frame, line': [flag('max-frame-bytes')],
