@@ -131,7 +131,7 @@ export function addSeriesFlags(command: Command): Command {
     )
     .option('--jobs <number>', 'number of runs to perform in parallel (default: 1)')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
-    .option('--strict', 'make a run unknown if the runner had to assume what the test does not declare')
+    .option('--strict', 'make a run with an open question unknown, even if the test says strict: false')
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')
     .option(
       '--shrink',

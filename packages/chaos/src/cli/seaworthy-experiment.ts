@@ -103,8 +103,7 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
     isOpenEnded: settings.timeLimit === undefined && operators === null,
     concurrency: settings.concurrency ?? DEFAULTS.clientsPerNode * count,
     ratePerSecond: rate,
-    strict: settings.strict ?? name === 'seaworthy',
-    ...definedOf({ keys, minOperations, waive }),
+    ...definedOf({ keys, minOperations, waive, strict: settings.strict }),
   };
 }
 

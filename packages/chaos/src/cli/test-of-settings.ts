@@ -54,10 +54,7 @@ export async function testOfSettings(
   // The test's own isolation level is dropped if `--workload` names a workload that has no levels.
   const keepsLevel = settings.workload === undefined || isolationWorkloadNames().includes(settings.workload);
   const kept = keepsLevel ? base : levelless;
-  // An example declares everything that is needed for its own faults and nodes. With other faults or nodes the runner
-  // may have to make an assumption, so strict mode is turned off.
-  const isChanged = isExample && (settings.nemesis ?? settings.plan ?? compose) !== undefined;
-  const test = override({ ...kept, ...(isChanged && { strict: false }) }, settings);
+  const test = override(kept, settings);
   if (variant === undefined || settings.name !== undefined) return test;
   return { ...test, name: `${toExperiment(test, 0).name}-${variant}`.slice(0, 64) };
 }

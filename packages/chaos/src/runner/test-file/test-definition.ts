@@ -105,7 +105,7 @@ export interface TestDefinition<Port extends string = string> {
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. */
   readonly waive?: readonly Rule[];
-  /** Makes a run inconclusive if the runner had to assume something that the test does not declare. Default false. */
+  /** Default true. If false, a run that is inconclusive only because of an open question is valid, and lists it. */
   readonly strict?: boolean;
   /**
    * How many nodes may be down or cut off while the system still accepts writes. By default, the system makes no such

@@ -33,6 +33,6 @@ export function describeRun(
     electionTimeoutMs: environment.system.electionTimeoutMs,
     recoveryMs,
     waived: [...new Set(waive)],
-    ...(experiment.strict === true && { strict: true }),
+    ...(experiment.strict !== false && { strict: true }),
   };
 }

@@ -50,7 +50,7 @@ export interface Experiment {
   readonly minOperations?: number;
   /** The rules that the system does not promise to keep. The verdict names them. Default: none. */
   readonly waive?: readonly Rule[];
-  /** Makes a run inconclusive if the runner had to assume something that the test does not declare. Default false. */
+  /** Default true. If false, a run that is inconclusive only because of an open question is valid, and lists it. */
   readonly strict?: boolean;
   /** How many keys are in use at a time. Default 8. */
   readonly keys?: number;
