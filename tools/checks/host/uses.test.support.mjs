@@ -85,7 +85,7 @@ export async function runner() {
         value: new Counter().apply(await (await fetch(url, { signal })).json()),
       }),
     }),
-    workload: { name: 'reads', generator: { f: 'read' }, checker: () => [] },
+    workload: { name: 'reads', done: 'acknowledged', generator: { f: 'read' }, checker: () => [] },
     nemesis: [],
     timeLimit: 1,
     minOperations: 1,

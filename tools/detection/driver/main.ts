@@ -60,7 +60,6 @@ const command: Command = new Command('detect')
   .option('--skip-twins', 'leaves out the correct systems', false)
   .option('--shrink', 'shrinks each run that has caught its bug, except in matrix and own-store', false)
   .option('--store <folder>', 'keeps the runs')
-  .option('--without-done', 'applications: their own workloads do not declare `done`', false)
   .addOption(listOption('--defects', 'matrix: defects and correct variants', VARIANTS))
   .addOption(listOption('--workloads', 'matrix: workloads', WORKLOADS))
   .addOption(listOption('--nodes', 'matrix: the nodes that have the defect in turn', NODES))
@@ -80,7 +79,6 @@ const options = command.opts<
     timeLimit?: number;
     skipTwins: boolean;
     shrink: boolean;
-    withoutDone: boolean;
     store?: string;
   }
 >();
@@ -132,5 +130,5 @@ if (suite === 'matrix') await withMatrix({ ...options, seeds }, store, measure);
 else if (suite === 'own-store') await withOwnStore({ seeds, store, named: names }, measure);
 else if (suite === 'jepsen') await measure(await jepsenSubjects(seeds, store));
 else if (suite === 'releases') await measure(releaseSubjects(seeds, store));
-else if (suite === 'applications') await measure(applicationSubjects(seeds, store, options.withoutDone));
+else if (suite === 'applications') await measure(applicationSubjects(seeds, store));
 else await measure(await reportedSubjects(seeds, store));

@@ -42,7 +42,7 @@ export default defineTest({
       return { type: 'ok', value };
     },
   }),
-  workload: { name: 'tickets', generator: { f: 'ticket' }, checker: { name: 'tickets', start: check } },
+  workload: { name: 'tickets', done: 'acknowledged', generator: { f: 'ticket' }, checker: { name: 'tickets', start: check } },
   env: 'local', nodes: 1, nemesis: [], timeLimit: 1, rate: 20, minOperations: 1, operationTimeoutMs: 30000, seed: 41,
 });`;
 

@@ -83,11 +83,8 @@ export const APPLICATIONS: readonly Application[] = [
 /**
  * Applications under Docker Compose. Each runs once on a release of a library with a reported bug, and once, as its
  * twin, on the release that fixes the bug. Any violation counts as the bug, since the two differ in nothing else.
- * `withoutDone` removes `done` from the workloads that are not built in.
  */
-export function applicationSubjects(seeds: number, store: string, withoutDone: boolean): Subject[] {
-  // A run without `done` always records an assumption, so it cannot pass with `--strict`.
-  const flags = withoutDone ? [] : ['--strict'];
+export function applicationSubjects(seeds: number, store: string): Subject[] {
   return APPLICATIONS.flatMap(({ name, set = 'applications', correct, bug }) => {
     const file = fileURLToPath(new URL(`${name}/chaos.mjs`, import.meta.url));
     const subjectOf = (label: string, packages: string): Subject => ({
@@ -99,8 +96,8 @@ export function applicationSubjects(seeds: number, store: string, withoutDone: b
       seeds,
       run: (seed) => {
         const folder = join(store, `${label.replace(' ', '-')}-${seed}`);
-        const env = { PACKAGES: packages, WITHOUT_DONE: String(withoutDone) };
-        return runTestFile({ file, seed, folder, flags, env });
+        const env = { PACKAGES: packages };
+        return runTestFile({ file, seed, folder, env });
       },
     });
     return [subjectOf(name, bug.packages), subjectOf(`${name} twin`, correct)];

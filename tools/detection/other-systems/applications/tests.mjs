@@ -19,8 +19,7 @@ export const orders = {
   name: 'orders',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
-  // `chaos:detect --without-done` measures which bugs a test finds if it does not declare `done`.
-  done: process.env.WITHOUT_DONE === 'true' ? undefined : whenShipped,
+  done: whenShipped,
   checker(operations) {
     const shipped = new Set(operations.findLast(({ final, type }) => final && type === 'ok').result);
     return operations

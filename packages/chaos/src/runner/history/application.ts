@@ -48,11 +48,6 @@ export function dependentsOf({ services, dependencies }: Application, { name }: 
   return services.filter((other) => dependencies.some(({ from, to }) => from === other.name && to === name));
 }
 
-/** Whether the service is known to need another, or to be needed. */
-export function isConnected({ dependencies }: Application, { name }: Service): boolean {
-  return dependencies.some(({ from, to }) => from === name || to === name);
-}
-
 /** Whether others need the service, and it needs none itself, as with a database. */
 export function isBackend(application: Application, service: Service): boolean {
   const needsOthers = application.dependencies.some(({ from }) => from === service.name);

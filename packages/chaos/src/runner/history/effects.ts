@@ -49,6 +49,13 @@ export function removesNodes(effects: readonly Effect[]): boolean {
   return (['stops', 'shuts-down', 'pauses', 'isolates'] as const).some((effect) => effects.includes(effect));
 }
 
+/** Whether some process ends and is started again. */
+export function restartsNodes(effects: readonly Effect[]): boolean {
+  return (['stops', 'shuts-down', 'restarts', 'restarts-in-turn'] as const).some((one) =>
+    effects.includes(one),
+  );
+}
+
 export function reachesMajority({ reach }: { readonly reach?: Reach | undefined }): boolean {
   return reach === 'majority' || reach === 'all';
 }

@@ -200,7 +200,7 @@ export interface NoteRecord {
    * - `topology`: the runner stopped, paused or started a node, or changed the cut links.
    * - `services`: the services of an application.
    * - `stall`: a service has not resumed its work after a fault.
-   * - `unseen-work`: the runner cannot see whether the services resume their work.
+   * - `unseen-work`: only in runs of 0.6.0 and earlier, where the runner could not see whether work was resumed.
    * - `stale-leader`: a node took a write as the leader of an older term.
    * - `runner-stall`: the runner itself was stalled from `at` until now.
    * - `missing-data`: the writes that the reads between the faults have lacked.

@@ -16,7 +16,6 @@ import { asPlanned, type Fault } from './interface/fault.ts';
 import type { Nemesis, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
 import type { NemesisMode, Policy } from './interface/policy.ts';
-import { withDependenciesLast } from './planning/dependencies-last.ts';
 import { fitPlan, type FittedPlan } from './planning/fit-plan.ts';
 import { roundsOfRun } from './planning/rounds-of-run.ts';
 import { NOT_CHOSEN, scheduleFromGoals } from './planning/schedule.ts';
@@ -165,12 +164,8 @@ export function makeNemesis(
         ...(listsFaults ? [] : optionalKinds(selection, fitted, environment, policy)),
         ...(named.includes(randomRound) ? [] : [randomRound.name]),
       ];
-      const limitMs = policy.endsAtLimit ? planner.durationMs : undefined;
-      const ordered =
-        run?.withUnseenWork &&
-        withDependenciesLast(fitted.faults, run.withUnseenWork, [...allowed, randomRound], limitMs);
       return {
-        faults: (ordered ?? fitted.faults).map((fault) => ({
+        faults: fitted.faults.map((fault) => ({
           ...fault,
           need: optional.includes(fault.action.kind) ? 'optional' : 'required',
         })),

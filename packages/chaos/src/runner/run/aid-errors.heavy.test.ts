@@ -12,7 +12,7 @@ import type { Aid } from '../environment/environment.ts';
 import type { Json, Operation, Outcome } from '../history/operation.ts';
 import { nemesis } from '../nemesis/make-nemesis.ts';
 import { addressOf, ScriptedEnvironment } from '../nemesis/testing/scripted-environment.test.support.ts';
-import type { Workload } from '../workloads/workload.ts';
+import type { WorkloadDefinition } from '../workloads/workload.ts';
 import { summarize } from './output/summary.ts';
 import type { RunOutcome } from './run-experiment.ts';
 import type { Experiment } from './setup/experiment.ts';
@@ -255,8 +255,9 @@ it.each([
   'a test that is repeated without being reloaded is judged by whether it keeps state (%s: %s)',
   async (keeps, verdict, code) => {
     const acknowledged: Json[] = [];
-    const workload: Workload = {
+    const workload: WorkloadDefinition = {
       name: 'tags',
+      done: 'acknowledged',
       generator: ({ unique }) => ({ f: 'add', value: unique() }),
       final: { f: 'read' },
       checker: (all) =>

@@ -1,5 +1,4 @@
 import type { NodeAddress } from '../environment/environment.ts';
-import type { Assumption } from '../history/assumption.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
@@ -27,7 +26,6 @@ interface RunRecords {
   readonly recorder: Recorder;
   readonly runErrors: Reason[];
   readonly remarks: string[];
-  readonly assumptions: Assumption[];
 }
 
 /** Performs the final operations of all workloads, and their drains. */
@@ -44,7 +42,6 @@ export async function performFinalReads(run: RunRecords, parts: FinalParts): Pro
     onWaiting: () => progress.awaits('the system to settle'),
     print: (line) => progress.print(line),
     remark: (sentence) => void run.remarks.push(sentence),
-    assume: (assumption) => void run.assumptions.push(assumption),
     report,
   });
   if (!(await clients.drain(signal)))

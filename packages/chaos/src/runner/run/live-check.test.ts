@@ -10,7 +10,7 @@ import { pauseFor } from '../../util/pause-for.ts';
 import { useVirtualTime } from '../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Checker } from '../checkers/checker.ts';
 import type { Nemesis } from '../nemesis/interface/nemesis.ts';
-import type { Workload } from '../workloads/workload.ts';
+import type { WorkloadDefinition } from '../workloads/workload.ts';
 import { workloads } from '../workloads/workloads.ts';
 import { summarize } from './output/summary.ts';
 import { executeExperiment } from './run-experiment.ts';
@@ -46,7 +46,7 @@ const nemesis: Nemesis = {
 };
 
 /** An experiment that lasts an hour, with a system that answers every operation with the same object. */
-function experiment(workload: Workload): Experiment {
+function experiment(workload: WorkloadDefinition): Experiment {
   return {
     name: 'own',
     nodes: ['n1', 'n2', 'n3'],
@@ -83,8 +83,9 @@ const noAnswers: Checker = {
 
 describe('a run of a custom workload', () => {
   it('stops at the first violation and reports the result of every checker', async () => {
-    const workload: Workload = {
+    const workload: WorkloadDefinition = {
       name: 'ask',
+      done: 'acknowledged',
       generator: { f: 'ask' },
       checker: [noAnswers, () => []],
       describe: ({ result }) => `asked, got ${JSON.stringify(result)}`,
@@ -121,7 +122,10 @@ describe('a run of a custom workload', () => {
       throw new Error('oops');
     };
     const checker: Checker = { name: 'mine', start: () => ({ ...noAnswers.start(), observe }) };
-    const run = executeExperiment(experiment({ name: 'ask', generator: { f: 'ask' }, checker }), { store });
+    const run = executeExperiment(
+      experiment({ name: 'ask', done: 'acknowledged', generator: { f: 'ask' }, checker }),
+      { store },
+    );
     await expect(run).rejects.toMatchObject({
       code: 'bad_test',
       message: expect.stringMatching(/mine.*oops/) as string,

@@ -87,7 +87,7 @@ export class NemesisDriver {
   }
 
   /** Asks the nemesis to draw its plan, and stores the plan. */
-  async plan(work?: LiveRun['work']): Promise<void> {
+  async plan(): Promise<void> {
     const { seed, timeLimitSeconds } = this.#experiment;
     const { environment, callTimeoutMs, progress, view, folder, policy } = this.#parts;
     const { extendsTime, endsAtLimit, depth, keepsMajority } = policy;
@@ -99,7 +99,6 @@ export class NemesisDriver {
       timeLimitSeconds,
       callTimeoutMs,
       application: policy.adaptsToSystem ? view.application : undefined,
-      withUnseenWork: work?.isSeen === false ? view.application : undefined,
     };
     const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
     if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
@@ -228,7 +227,7 @@ export class NemesisDriver {
 
   async #awaitMissingData(run: LiveRun): Promise<boolean> {
     const { missingData, progress } = this.#parts;
-    if (missingData?.isDue(run) !== true) return true;
+    if (missingData?.isDue !== true) return true;
     progress.holdsFaultsFor('a missing write to appear');
     await this.#awaitWork(() => missingData.wait(run));
     progress.holdsFaultsFor(undefined);
@@ -260,7 +259,6 @@ export class NemesisDriver {
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
       until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end, nowMs)),
       work: work && {
-        isSeen: work.isSeen,
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
         awaitAll: () => this.#awaitWork(() => work.awaitAll()),
       },

@@ -364,7 +364,7 @@ export class Run {
       await untilView(() => service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal, this.#clients.nowMs);
       if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve requests');
     }
-    this.#accepted = await watchWork({
+    const { work, problem } = await watchWork({
       environment: this.#environment,
       workload: this.#workload,
       clients: this.#clients,
@@ -373,10 +373,14 @@ export class Run {
       progress: this.#progress,
       nemesis: this.#experiment.nemesis,
       policy: this.#parts.policy,
-      assume: (assumption) => void this.assumptions.push(assumption),
       signal: this.#decided.signal,
     });
-    if (this.faults.plansUnderLoad) await this.faults.plan(this.#accepted);
+    if (problem !== undefined) {
+      this.faults.required = [];
+      return this.#report('not_recovered', problem);
+    }
+    this.#accepted = work;
+    if (this.faults.plansUnderLoad) await this.faults.plan();
     const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
     this.runErrors.push(...(await this.faults.run(hooks, this.#accepted, signal)));
     if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();

@@ -47,6 +47,17 @@ export function declaresDone({ done }: Workload): boolean {
   return done !== undefined && !(MARK in done);
 }
 
+/**
+ * Whether the workload has a `done` that describes its writes. The `done` that it has copied from a built-in workload
+ * does so only while it also keeps that workload's generator or checker.
+ */
+export function hasDone(workload: Workload): boolean {
+  if (workload.done === undefined) return false;
+  const mark = Reflect.get(workload.done, MARK) as Mark | undefined;
+  if (mark === undefined || mark.generator === workload.generator) return true;
+  return checksOf(workload).includes(mark.checks[0]);
+}
+
 /** The final operations that were made together with the workload's checkers. */
 export function builtInFinal(workload: Workload): Workload['final'] {
   return markOf(workload)?.final;

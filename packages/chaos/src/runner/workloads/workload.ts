@@ -108,7 +108,10 @@ export interface Workload {
 
 /** A workload as a test writes it. */
 export interface WorkloadDefinition extends Omit<Workload, 'done'> {
-  /** How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. */
+  /**
+   * How the runner sees that a job is done, or `'acknowledged'` if the system does no work in the background. A run
+   * refuses a workload of your own that lacks it.
+   */
   readonly done?: Done | 'acknowledged';
 }
 

@@ -11,7 +11,7 @@ import { setWorkload } from './set/set-workload.ts';
 import { kvWorkload, registerWorkload } from './single-key/store-workload.ts';
 import { listAppendWorkload, rwRegisterWorkload } from './transactions/transaction-workload.ts';
 import { uniqueIdsWorkload } from './unique-ids/unique-ids-workload.ts';
-import type { Workload } from './workload.ts';
+import { defineWorkload, type Workload, type WorkloadDefinition } from './workload.ts';
 
 /** The built-in workloads. Each throws `bad_arguments` for an invalid option. */
 export const workloads = {
@@ -31,6 +31,14 @@ export const workloads = {
 
 export type BuiltInWorkloadName = keyof typeof workloads;
 
-function builtIn<Options>(make: (options?: Options) => Workload): (options?: Options) => Workload {
-  return (options) => markBuiltIn(make(options));
+/** `done` is kept apart from the other options, because these are stored as JSON and no checker needs it. */
+function builtIn<Options>(
+  make: (options?: Options) => Workload,
+): (options?: Options & Pick<WorkloadDefinition, 'done'>) => Workload {
+  return (given) => {
+    if (typeof given !== 'object' || given === null || !('done' in given)) return markBuiltIn(make(given));
+    const { done, ...options } = given;
+    const workload = markBuiltIn(make(options as Options));
+    return done === undefined ? workload : defineWorkload({ ...workload, done });
+  };
 }

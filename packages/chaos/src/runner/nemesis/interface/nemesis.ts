@@ -35,8 +35,6 @@ export interface NemesisContext {
  * description of the work that is not done.
  */
 export interface WorkWaits {
-  /** Whether the runner can see which jobs are done. If not, it waits for none. */
-  readonly isSeen: boolean;
   /** Waits until some of the jobs that are accepted from now on are done. */
   awaitNew(timeoutMs: number): Promise<string | undefined>;
   /** Waits until all accepted jobs are done, if the run has time for that. */
@@ -85,8 +83,6 @@ export interface RunParameters {
   readonly demandsAvailability?: boolean;
   /** @internal */
   readonly application?: Application | undefined;
-  /** @internal Set if the runner cannot see which jobs of this application are done. */
-  readonly withUnseenWork?: Application | undefined;
 }
 
 /** Injects faults while the clients run. */

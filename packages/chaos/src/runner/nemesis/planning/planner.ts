@@ -27,9 +27,6 @@
 // 7. `windows.ts` groups faults into windows, and `occupancy.ts` says which faults may overlap.
 // 8. `lengths.ts` sets the lengths of faults and gaps. `timetable.ts` assigns the start times and calls each fault's
 //    `plan()`. `turns.ts` rotates the targets, so that one kind does not always hit the same node.
-// 9. `dependencies-last.ts` handles applications whose background work the runner cannot observe. A late restart would
-//    repair a stuck worker and so hide the bug. The file therefore moves the restarts of workers to the start of the
-//    plan.
 //
 // Two files are used after planning. `unmet-goals.ts` compares the history with the goals, for retries and for the
 // summary's line `Untested`. `keep-faults.ts` closes the gaps in a plan from which shrinking has removed faults.

@@ -49,8 +49,7 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
     fitting: parts.filter(({ name }) => !unsupported.has(name)),
     keepsMajority: policy.keepsMajority !== undefined,
     // If the test lists its faults, the run does not pass its application to the planner, so it is looked up here.
-    application: run?.application ?? run?.withUnseenWork ?? (await findApplication(environment)),
-    hasUnseenWork: run?.withUnseenWork !== undefined,
+    application: run?.application ?? (await findApplication(environment)),
   });
   const fault: Fault =
     scope === undefined
@@ -58,11 +57,8 @@ export async function roundsOfRun(facts: RoundFacts): Promise<RoundsOfRun> {
       : randomRoundWithin(scope);
   const faults = suitable.map((one) => (one === randomRound ? fault : one));
   if (!fills || scope === undefined) return { faults, rounds: undefined };
-  // If the runner cannot see an application's work, restarts are moved to the start of the plan. A thorough plan
-  // underestimates how long they take, so repeating them could leave no time for the faults of the dependencies.
-  const mayRepeat = run?.withUnseenWork === undefined || policy.schedule !== 'thorough';
   const repeated = suitable.filter(
-    (one) => one !== randomRound && (listsFaults || (mayRepeat && !isReplacedBy(scope, one))),
+    (one) => one !== randomRound && (listsFaults || !isReplacedBy(scope, one)),
   );
   return { faults, rounds: { fault, repeats: repeated.map(({ name }) => name) } };
 }

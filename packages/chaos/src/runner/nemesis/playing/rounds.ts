@@ -1,12 +1,9 @@
 // Decides what the player injects next. Each batch of faults is chosen only after the previous batch is over, and so
 // depends on what that batch achieved.
-import type { Application } from '../../history/application.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import { isPartition, showsNoTraffic } from '../faults/network/partition-evidence.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
-import type { Target } from '../interface/fault.ts';
 import { targetsOf } from '../interface/nodes.ts';
-import { hitsDependency, mayRestartWorker, placeOf } from '../planning/dependencies-last.ts';
 import { nameOfGoal } from '../planning/goals.ts';
 import { laterTurn } from '../planning/turns.ts';
 import { findUnmetGoals } from '../planning/unmet-goals.ts';
@@ -15,20 +12,12 @@ import type { PlayerOptions } from './play-plan.ts';
 
 /**
  * Yields the plan first. Then it retries, one by one, the faults that have not taken effect or met their goal. Then it
- * adds mild faults while the run has too few operations. If a retry may have restarted a stuck worker whose jobs the
- * runner cannot see, the faults of the dependencies are repeated at the end. So is a fault of a stored plan that comes
- * before such a restart.
+ * adds mild faults while the run has too few operations.
  */
 export function* roundsOf(options: PlayerOptions, injector: Injector): Generator<readonly FaultToPlay[]> {
   const { repeats = 0, run, environment, elapsedMs } = options;
   const attempts = new Map<string, number>();
-  const application = run?.work?.isSeen === false ? run.view.application : undefined;
-  const unwatched = options.plan.isStored === true ? undefined : application;
-  const is = (test: (place: number) => boolean, fault: FaultToPlay): boolean =>
-    unwatched !== undefined && test(placeOf(unwatched, fault, injector.faultOf(fault)));
-  let mayHaveRepaired = false;
   const again = (fault: FaultToPlay, startMs = elapsedMs()): FaultToPlay[] => {
-    mayHaveRepaired ||= is(mayRestartWorker, fault);
     const attempt = (attempts.get(fault.id) ?? 1) + 1;
     attempts.set(fault.id, attempt);
     return [
@@ -52,45 +41,11 @@ export function* roundsOf(options: PlayerOptions, injector: Injector): Generator
   }
   // Keep injecting mild faults while the run collects more operations, because operations without faults would prove
   // little.
-  const mild = faults.filter(
-    (fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true && !is(mayRestartWorker, fault),
-  );
+  const mild = faults.filter((fault) => hasWorked(fault) && injector.faultOf(fault)?.isSlow !== true);
   for (let at = 0; mild.length > 0 && run?.lacksOperations() === true; at++) {
     const fault = mild[at % mild.length] as FaultToPlay;
     yield again(fault, elapsedMs() + fault.stopMs - fault.startMs);
   }
-  if (application !== undefined && options.plan.isStored === true)
-    for (const fault of findHidden(faults, application, injector).filter(hasWorked)) yield again(fault);
-  if (!mayHaveRepaired) return;
-  const ofDependencies = faults.filter((fault) => is(hitsDependency, fault) && hasWorked(fault));
-  for (const fault of ofDependencies) yield again(fault);
-}
-
-/**
- * The faults of dependencies that are followed by the restart of a worker which they may have left stuck. The planner
- * avoids this order, but a stored or edited plan may have it. They are returned in the planner's order.
- */
-function findHidden(
-  faults: readonly FaultToPlay[],
-  application: Application,
-  injector: Injector,
-): FaultToPlay[] {
-  const placed = faults
-    .toSorted((a, b) => a.startMs - b.startMs)
-    .map((fault) => ({ fault, place: placeOf(application, fault, injector.faultOf(fault)) }));
-  const isRepairedAfter = (at: number, place: number): boolean =>
-    placed.slice(at + 1).some((later) => mayRestartWorker(later.place) && later.place < place);
-  // Only the last fault of each kind on each node counts.
-  const keyOf = ({ action }: FaultToPlay): string =>
-    `${action.kind} ${(action as { target?: Target }).target?.node}`;
-  const lastOf = new Map(placed.map(({ fault }) => [keyOf(fault), fault]));
-  return placed
-    .filter(
-      ({ fault, place }, at) =>
-        lastOf.get(keyOf(fault)) === fault && hitsDependency(place) && isRepairedAfter(at, place),
-    )
-    .sort((a, b) => a.place - b.place)
-    .map(({ fault }) => fault);
 }
 
 /** The faults of a stored plan that have not been injected, in any attempt. */

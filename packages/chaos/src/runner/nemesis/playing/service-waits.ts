@@ -7,10 +7,10 @@ import { dependentsOf, serviceOf, type Application } from '../../history/applica
 import type { FaultToPlay } from '../interface/fault-plan.ts';
 import type { LiveRun } from '../interface/nemesis.ts';
 import { idsOf } from '../interface/nodes.ts';
-import { mayRestartWorker, placeOf } from '../planning/dependencies-last.ts';
 import type { ServiceRecovery } from './await-recovery.ts';
 import { describeStall, slowRecoveryHint, type Stall } from './describe-stall.ts';
 import type { Injector, InjectorOptions } from './injector.ts';
+import { mayRestartWorker } from './worker-restarts.ts';
 
 /**
  * The longest pause between two TCP retransmissions. This time also covers the usual heartbeat intervals, and a
@@ -108,7 +108,7 @@ export class ServiceWaits {
   }
 
   #restartsWorker(planned: FaultToPlay): boolean {
-    return mayRestartWorker(placeOf(this.#application, planned, this.#injector.faultOf(planned)));
+    return mayRestartWorker(this.#application, planned.action, this.#injector.faultOf(planned));
   }
 }
 

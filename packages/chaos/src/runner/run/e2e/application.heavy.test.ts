@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 
 import { analyzeRun } from '../../../index.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
@@ -346,18 +346,24 @@ describe('the default run of an application', () => {
     expect(results.reasons).toEqual([]);
   });
 
-  it('records an assumption if `done` never reports a finished job', async () => {
+  it('is inconclusive, and gets no faults, if `done` never reports a finished job', async () => {
     const { results } = await runShop({}, { workload: { ...orders, done: { ...done, when: () => false } } });
-    expect(results).toMatchObject({ verdict: 'valid', assumptions: [{ code: 'unseen_work' }] });
-    expect(results.faults.windows.at(-1)?.nodes).toEqual(['queue']);
+    expect([results.verdict, results.faults.windows]).toEqual(['unknown', []]);
+    expect(results.reasons[0]).toMatch(
+      /^no fault was injected, because even without faults .* correct its `done`/,
+    );
   });
 
-  it('records no assumption if the application declares that it has no background work', async () => {
+  it('is invalid if no job gets done even without faults', async () => {
+    expect((await runShop({ momentMs: Infinity })).results.verdict).toBe('invalid');
+  });
+
+  it('is valid if the application declares that it has no background work', async () => {
     const { results } = await runShop(
       { momentMs: 0 },
       { strict: true, workload: { ...orders, done: 'acknowledged' } },
     );
-    expect(results).toMatchObject({ verdict: 'valid', assumptions: [] });
+    expect(results).toMatchObject({ verdict: 'valid' });
   });
 
   it.each<[Json | object, string]>([
@@ -370,95 +376,18 @@ describe('the default run of an application', () => {
   });
 });
 
-describe('an application without `done`', () => {
-  const plans: [string, Partial<TestDefinition>][] = [
-    ['default', {}],
-    ['time-limited', { timeLimit: 60 }],
-    ['listed', { nemesis: ['kill'], timeLimit: 60 }],
-    ['role-by-role', { nemesis: ['kill:queue', 'kill:worker'], timeLimit: 40 }],
-    ['thorough', { thorough: true, rate: 1 }],
-    ['time-limited thorough', { thorough: true, timeLimit: 120, rate: 2 }],
-  ];
-
-  it.each(plans)('shows a stuck worker in the final reads of a %s run', async (_, fields) => {
-    const { results } = await runShop(
-      { stuck: ['worker', 'after an outage'] },
-      { ...fields, workload: orders },
-    );
-    expect([results.verdict, results.reasons[0]]).toEqual([
-      'invalid',
-      expect.stringContaining('is not charged'),
-    ]);
+describe.each<[string, Partial<TestDefinition>]>([
+  ['listed', { nemesis: ['kill'], timeLimit: 60 }],
+  ['role-by-role', { nemesis: ['kill:queue', 'kill:worker'], timeLimit: 40 }],
+  ['time-limited thorough', { thorough: true, timeLimit: 120, rate: 2 }],
+])('a %s run of an application', (_, fields) => {
+  it('finds a stuck worker', async () => {
+    const { results } = await runShop({ stuck: ['worker', 'after an outage'] }, fields);
+    expect(results.reasons[0]).toContain('liveness: worker did not resume');
   });
 
-  it.each(plans)('passes a %s run, with an assumption, if it has no bug', async (_, fields) => {
-    const { results } = await runShop({}, { ...fields, workload: orders });
-    expect(results).toMatchObject({ reasons: [], assumptions: [{ code: 'unseen_work' }] });
-  });
-
-  it('is inconclusive in a strict test, and the summary names the assumption', async () => {
-    const { results, summary } = await runShop({}, { workload: orders, strict: true });
-    expect(results.causes?.map(({ code }) => code)).toEqual(['assumption']);
-    expect(summary).toMatch(
-      /^UNKNOWN: .*\n {2}- the test is strict.*\nAssumed: .*no fault left a worker stuck.*\n +Give the workload `done`/m,
-    );
-  });
-
-  it('gets another fault on its backend if a retried fault has restarted a worker', async () => {
-    const shop = new Shop({ stuck: ['worker', 'after an outage'] });
-    const shutDown = vi.spyOn(shop, 'shutDown');
-    shutDown.mockRejectedValueOnce(new Error('not now'));
-    const { results } = await runShop(shop, { workload: orders });
-    const later = results.faults.windows
-      .filter(({ id }) => id.includes('.'))
-      .map(({ nodes }) => nodes.join());
-    expect([later[0], later.at(-1), results.verdict]).toEqual(['api', 'queue', 'invalid']);
-  });
-
-  it('shows a stuck worker even if a stored plan restarts that worker last', async () => {
-    const kill = (node: string, startMs: number) => ({
-      id: node,
-      startMs,
-      stopMs: startMs + 3000,
-      action: { kind: 'kill', target: { prefer: 'anybody', draw: 0, node } },
-    });
-    const faults = [kill('worker', 10_000), kill('queue', 2000)];
-    const plan = { seed: 1, nodes: ['api', 'worker', 'queue'], timeLimitSeconds: 20, faults, leftOut: [] };
-    const { results } = await runShop(
-      { stuck: ['worker', 'after an outage'] },
-      { workload: orders, nemesis: nemesis({ plan }), timeLimit: 20 },
-    );
-    expect(results.faults.windows.map(({ id }) => id)).toEqual(['queue', 'worker', 'queue.2']);
-    expect(results.verdict).toBe('invalid');
-  });
-
-  it('gets no repeated restarts in a thorough run, so that time remains for its dependencies', async () => {
-    const { results } = await runShop({}, { workload: orders, thorough: true, rate: 1 });
-    expect(results.faults.windows.filter(({ kind }) => kind === 'graceful-stop').length).toBeLessThan(4);
-  });
-
-  it('is observed until its traffic shows which services a worker needs', async () => {
-    const shop = new Shop({});
-    const [sends, begin] = [shop.sends, performance.now()];
-    shop.sends = (link) =>
-      sends(link) && (![link.from, link.to].includes('worker') || performance.now() > begin + 8000);
-    const { summary } = await runShop(shop, { workload: orders, timeLimit: 20 });
-    expect(summary).toContain('worker needs queue');
-  });
-
-  it('has its checker called only once, so that the checker may keep state', async () => {
-    const checker = vi.fn(uncharged);
-    expect((await runShop({}, { workload: { ...audited, checker } })).results.reasons).toEqual([]);
-    expect(checker).toHaveBeenCalledOnce();
-  });
-
-  it.each<[string, Flaws]>([
-    ['retries a lost job after 80 s', { retryMs: 80_000 }],
-    ['is slower than the clients', { jobsPerSecond: 1 }],
-  ])('may have a worker that %s', async (_, flaws) => {
-    const checker = (all: readonly CompletedOperation[]): string[] =>
-      [uncharged(all).length].filter(Boolean).map((count) => `${count} orders are not charged.`);
-    expect((await runShop(flaws, { workload: { ...orders, checker } })).results.reasons).toEqual([]);
+  it('is valid if there is no bug', async () => {
+    expect((await runShop({}, fields)).results.reasons).toEqual([]);
   });
 });
 

@@ -1,5 +1,5 @@
-// Without `done`, the API is not restarted after the faults of its database. The final reads may therefore run into the
-// dead connections that these faults have left.
+// If the API is not restarted after the last fault of its database, the final reads run into the dead connections that
+// this fault has left.
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,7 +13,7 @@ import type { Json, Operation, Outcome } from '../../history/operation.ts';
 import { addressOf, ScriptedEnvironment } from '../../nemesis/testing/scripted-environment.test.support.ts';
 import type { TestDefinition } from '../../test-file/test-definition.ts';
 import { toExperiment } from '../../test-file/to-experiment.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { executeExperiment } from '../run-experiment.ts';
 
 useVirtualTime();
@@ -68,8 +68,9 @@ class Shop extends ScriptedEnvironment {
   }
 }
 
-const orders: Workload = {
+const orders: WorkloadDefinition = {
   name: 'orders',
+  done: 'acknowledged',
   generator: ({ unique }) => ({ f: 'order', value: unique() }),
   final: { f: 'read' },
   checker(operations) {
@@ -82,31 +83,26 @@ const orders: Workload = {
   },
 };
 
-it.each<[number, string[], Partial<TestDefinition>]>([
-  [50, ['api'], {}],
-  [50, ['api'], { timeLimit: 60 }],
-  [20, ['api1', 'api2'], {}],
-  [20, ['api1', 'api2'], { timeLimit: 60 }],
-])(
-  'the final reads succeed despite %i dead connections in each of %j, with the options %j',
-  async (poolSize, apis, fields) => {
-    const shop = new Shop(apis, poolSize);
-    const store = await mkdtemp(join(tmpdir(), 'seaworthy-dead-connections-'));
-    onTestFinished(() => rm(store, { recursive: true }));
-    const test: TestDefinition = {
-      compose: 'compose.yml',
-      nodes: { api: apis, db: ['db'] },
-      clientRoles: ['api'],
-      client: ({ id }) => ({ invoke: (operation, signal) => shop.answer(id, operation, signal) }),
-      workload: orders,
-      rate: 5,
-      ...fields,
-    };
-    const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
-    const { results, history } = await executeExperiment(experiment, { store });
-    expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
-    expect(history.filter(({ f, type }) => f === 'read' && type === 'fail').length).toBeGreaterThanOrEqual(
-      poolSize,
-    );
-  },
-);
+it.each([
+  [50, ['api']],
+  [20, ['api1', 'api2']],
+])('the final reads succeed despite %i dead connections in each of %j', async (poolSize, apis) => {
+  const shop = new Shop(apis, poolSize);
+  const store = await mkdtemp(join(tmpdir(), 'seaworthy-dead-connections-'));
+  onTestFinished(() => rm(store, { recursive: true }));
+  const test: TestDefinition = {
+    compose: 'compose.yml',
+    nodes: { api: apis, db: ['db'] },
+    clientRoles: ['api'],
+    client: ({ id }) => ({ invoke: (operation, signal) => shop.answer(id, operation, signal) }),
+    workload: orders,
+    rate: 5,
+    nemesis: ['kill:db'],
+  };
+  const experiment = { ...toExperiment(test, 1), makeEnvironment: async () => shop };
+  const { results, history } = await executeExperiment(experiment, { store });
+  expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
+  expect(history.filter(({ f, type }) => f === 'read' && type === 'fail').length).toBeGreaterThanOrEqual(
+    poolSize,
+  );
+});

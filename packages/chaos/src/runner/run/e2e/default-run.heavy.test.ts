@@ -24,7 +24,7 @@ it('a run that is stopped early does not conclude that the system needs manual r
     { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
     {
       workload: {
-        ...workloads.register(),
+        ...workloads.register({ done: 'acknowledged' }),
         checker: {
           name: 'impatient',
           start: () => {

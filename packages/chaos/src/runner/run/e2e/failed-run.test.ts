@@ -135,6 +135,7 @@ describe('a failed run has no verdict', () => {
     const test = tickets(false, (isLate) => ({
       workload: {
         name: 'mails',
+        done: { ask: () => undefined, when: () => true },
         generator: () => (isLate() ? oops() : { f: 'take' }),
         checker: () => ['no mail.'],
       },

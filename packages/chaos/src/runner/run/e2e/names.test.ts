@@ -84,6 +84,7 @@ async function judge(names: Names, behaviour: Case) {
   const { results } = await runInMemory({
     workload: {
       name: 'numbers',
+      done: 'acknowledged',
       reads: [names.read],
       generator: gen.mix([({ unique }) => ({ f: names.write, value: unique() }), { f: names.read }], [1, 4]),
       final: { f: names.read },

@@ -114,7 +114,10 @@ describe('the live run, analyze, checkRun and check', () => {
 });
 
 describe('analyze', () => {
-  const fromZero = { ...workloads.register(), checker: linearizable(startingAt(register, 0)) };
+  const fromZero = {
+    ...workloads.register({ done: 'acknowledged' }),
+    checker: linearizable(startingAt(register, 0)),
+  };
 
   it('refuses a run whose custom checker only resembles the built-in checker', async () => {
     const { folder, results } = await run(fromZero, false);

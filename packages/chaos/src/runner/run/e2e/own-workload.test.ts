@@ -38,7 +38,12 @@ async function run(changes: Partial<Experiment>, options: Partial<RunOptions> = 
 }
 
 it('a run whose generator ends early is conclusive', async () => {
-  const workload = { name: 'short', generator: gen.limit(1, { f: 'lock' }), checker: () => [] };
+  const workload = {
+    name: 'short',
+    done: 'acknowledged' as const,
+    generator: gen.limit(1, { f: 'lock' }),
+    checker: () => [],
+  };
   const { results } = await run({ workload: { ...workload, initial: { f: 'init' } } });
   expect(results).toMatchObject({ verdict: 'valid', reasons: [] });
 });
@@ -51,6 +56,7 @@ it('a run ignores its final operations if it is interrupted partway through them
       concurrency: 1,
       workload: {
         name: 'cut',
+        done: 'acknowledged',
         generator: [{ f: 'add' }],
         final: gen.phases([{ f: 'flush' }], pause, [{ f: 'list' }]),
         checker: (operations) => (operations.some(({ f }) => f === 'list') ? [] : ['all was lost.']),

@@ -23,7 +23,13 @@ it.each<[string, (count: number) => Json, Partial<Workload>, string[]]>([
   async (_, answerTo, fields, codes) => {
     let count = 0;
     const { results } = await runInMemory({
-      workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
+      workload: {
+        name: 'seats',
+        done: 'acknowledged',
+        generator: { f: 'book', value: 1 },
+        checker: () => [],
+        ...fields,
+      },
       client: clientOf(() => ({ type: 'ok', value: answerTo(++count) })),
       nemesis: faultAfter(60),
       ratePerSecond: 50,
@@ -53,7 +59,13 @@ it.each<[string, string, Fails, Partial<Workload>]>([
     const answer = (node: string): Outcome =>
       fails(++count, node, hadFault) ? { type: 'fail' } : { type: 'ok', value: count < 20 };
     const { results } = await runInMemory({
-      workload: { name: 'seats', generator: { f: 'book', value: 1 }, checker: () => [], ...fields },
+      workload: {
+        name: 'seats',
+        done: 'acknowledged',
+        generator: { f: 'book', value: 1 },
+        checker: () => [],
+        ...fields,
+      },
       client: clientOf(answer),
       nemesis: faultAfter(60, () => (hadFault = true)),
       ratePerSecond: 50,

@@ -10,7 +10,7 @@ import type { Json, Operation, Outcome } from '../../history/operation.ts';
 import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
 import { renderJunit } from '../../report/junit.ts';
 import { renderMarkdown } from '../../report/markdown.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import { summarize } from '../output/summary.ts';
 import { clientOf, faultAfter, MemoryStore, runInMemory } from '../testing/memory-store.test.support.ts';
@@ -19,7 +19,7 @@ useVirtualTime();
 
 const NODES = ['n1', 'n2', 'n3'];
 const READ_ONLY: Outcome = { type: 'fail', error: 'read-only' };
-const set = (convergenceMs = 0): Workload => workloads.set({ keys: 2, convergenceMs });
+const set = (convergenceMs = 0): WorkloadDefinition => workloads.set({ keys: 2, convergenceMs });
 
 /** A set whose reads at one node are changed by `change`. */
 function setWith(node: string, change: (elements: Json[], store: MemoryStore) => Outcome) {
@@ -82,8 +82,9 @@ describe('the rule convergence', () => {
     },
   );
 
-  const own = (checker: Workload['checker']): Workload => ({
+  const own = (checker: WorkloadDefinition['checker']): WorkloadDefinition => ({
     name: 'own',
+    done: 'acknowledged',
     generator: ({ unique }) => ({ f: 'add', value: unique() }),
     final: { f: 'read' },
     convergenceMs: 0,
@@ -197,7 +198,12 @@ describe('the rule liveness', () => {
       const adds = gen.limit(450, ({ unique }) => ({ f: 'add', value: unique() }));
       const last = gen.limit(5, { f: 'cas', value: [1, 2] });
       const { results } = await runInMemory({
-        workload: { name: 'own', generator: gen.phases(adds, gen.sleep(waitMs), last), checker: () => [] },
+        workload: {
+          name: 'own',
+          done: 'acknowledged',
+          generator: gen.phases(adds, gen.sleep(waitMs), last),
+          checker: () => [],
+        },
         client: clientOf((_node, { f }) => (f === 'cas' ? lastOutcome : { type: 'ok' })),
         timeLimitSeconds: 0.4,
         quietMs: 1000,

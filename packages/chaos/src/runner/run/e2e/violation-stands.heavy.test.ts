@@ -89,6 +89,7 @@ it('a test never exits with 0 once its checker has seen a history with a lost jo
           nodes: isApplication ? ['n1', 'n2'] : ['n1'],
           workload: {
             name: 'jobs',
+            done: { ask: () => undefined, when: () => true },
             generator: ({ unique }) => ({ f: 'add', value: unique() }),
             final: { f: final },
             checker,

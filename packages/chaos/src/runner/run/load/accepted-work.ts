@@ -19,8 +19,7 @@ const FIRST_HOLD_MS = 1000;
 const POLL_MS = { least: 100, most: 1000 };
 
 export interface WorkParts {
-  /** Undefined if the runner cannot see which jobs are done. */
-  readonly probe: WorkProbe | undefined;
+  readonly probe: WorkProbe;
   readonly recorder: Recorder;
   readonly view: RunView;
   /** The clock of the waits. */
@@ -33,8 +32,6 @@ export interface WorkParts {
    * How long to wait for all accepted work while it makes no progress. Undefined if the run does not wait for all work.
    */
   readonly backlogMs: number | undefined;
-  /** Called with the cause if the probe shows no job as done. The runner waits for no jobs after that. */
-  readonly onUnseen: (why: string) => void;
   /** Called with what the run waits for, and with undefined when the wait is over. */
   readonly onWaiting: (what: string | undefined) => void;
   readonly signal: AbortSignal;
@@ -58,7 +55,6 @@ export class AcceptedWork implements WorkWaits {
   readonly #parts: WorkParts;
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
-  #isSeen: boolean;
   #hasClients = true;
   /**
    * How long the first jobs took, if that was longer than `convergenceMs` even without faults, as in a system that
@@ -68,34 +64,19 @@ export class AcceptedWork implements WorkWaits {
 
   constructor(parts: WorkParts) {
     this.#parts = parts;
-    this.#isSeen = parts.probe !== undefined;
     const pairing = new OperationPairing();
     const writes = new Set<number>();
     parts.recorder.subscribe((event) => {
-      if (!this.#isSeen || isCheckedApart(event)) return;
+      if (isCheckedApart(event)) return;
       if (event.type === 'invoke' && parts.view.isWrite(event)) writes.add(event.index);
       const ended = pairing.add(event);
       if (ended !== undefined && writes.delete(ended.index) && ended.type === 'ok') this.#open.push(ended);
     });
   }
 
-  /** Whether the runner can see which jobs are done. */
-  get isSeen(): boolean {
-    return this.#isSeen;
-  }
-
-  /** If the runner cannot see which jobs are done: how long the backlog may later go without progress. Otherwise 0. */
-  get unseenBacklogMs(): number {
-    return this.#isSeen ? 0 : (this.#parts.backlogMs ?? 0);
-  }
-
-  /**
-   * Checks that jobs get done before the first fault. If they do not, the run does not wait for jobs after faults
-   * either.
-   */
-  async calibrate(): Promise<void> {
+  /** Checks that jobs get done before the first fault. If they do not, resolves to a description of that work. */
+  async calibrate(): Promise<string | undefined> {
     const { convergenceMs, backlogMs = 0 } = this.#parts;
-    if (!this.#isSeen) return;
     await this.#nextBatch();
     const begin = performance.now();
     let undone = await this.#await('all', convergenceMs);
@@ -103,9 +84,7 @@ export class AcceptedWork implements WorkWaits {
       undone = await this.#await('all', backlogMs);
       this.#slowMs = performance.now() - begin;
     }
-    if (undone === undefined) return;
-    [this.#isSeen, this.#open] = [false, []];
-    this.#parts.onUnseen(`even without faults ${undone}`);
+    return undone;
   }
 
   async awaitNew(timeoutMs: number): Promise<string | undefined> {
@@ -132,7 +111,6 @@ export class AcceptedWork implements WorkWaits {
   }
 
   async #await(wanted: 'new' | 'all', timeoutMs: number): Promise<string | undefined> {
-    if (!this.#isSeen) return undefined;
     try {
       const undone = await this.#follow(wanted, Math.max(timeoutMs, this.#parts.convergenceMs));
       // Let the clients send new jobs, so that the services are busy when the next fault begins.
@@ -182,7 +160,7 @@ export class AcceptedWork implements WorkWaits {
   async #look(read: Read, batches: readonly Job[][]): Promise<Sight> {
     try {
       const open = [...this.#open];
-      const countUndone = await (this.#parts.probe as WorkProbe)(open, read);
+      const countUndone = await this.#parts.probe(open, read);
       const all = countUndone(open);
       if (all.count === 0) this.#open = this.#open.slice(open.length);
       const fresh = new Set(batches.flat());

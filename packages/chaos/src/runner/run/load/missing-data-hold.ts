@@ -26,12 +26,9 @@ export class MissingDataHold {
     return this.#rechecks.suspicion !== undefined;
   }
 
-  /**
-   * Whether the next fault must wait. It need not wait if jobs were not seen to finish even without faults, because the
-   * runner then cannot know how late a write may be.
-   */
-  isDue({ work }: LiveRun): boolean {
-    return !this.#isGivenUp && work?.isSeen !== false && this.#rechecks.hasSuspect;
+  /** Whether the next fault must wait. */
+  get isDue(): boolean {
+    return !this.#isGivenUp && this.#rechecks.hasSuspect;
   }
 
   async wait(run: LiveRun): Promise<void> {

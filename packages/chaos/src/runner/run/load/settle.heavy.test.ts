@@ -5,10 +5,13 @@ import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test
 import type { Checkers } from '../../checkers/checkers-of.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json } from '../../history/operation.ts';
-import type { WorkloadDefinition } from '../../workloads/workload.ts';
+import type { Done, WorkloadDefinition } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
+
+/** Shows no job as unfinished, so that only the final operations notice late work. */
+const done: Done = { ask: () => undefined, when: () => true };
 
 type Delay = (order: number) => number;
 
@@ -49,6 +52,7 @@ async function runShop(
     name: 'orders',
     generator: ({ unique }) => ({ f: 'order', value: unique() }),
     final: { f },
+    done,
     checker,
     ...fields,
   };
@@ -76,18 +80,12 @@ it.each(['read', 'audit', 'drain'])(
     expect(await reasonsOf(() => 10_000, f)).toEqual([]);
     const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
     expect(results.reasons).toEqual([]);
-    expect(results.assumptions).toMatchObject([
-      { code: 'late_work', message: expect.stringContaining('is not charged') as string },
-    ]);
     expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
   },
 );
 
-const done: WorkloadDefinition['done'] = { ask: { f: 'read' }, when: () => true };
-
 it.each<[string, string, Partial<WorkloadDefinition>]>([
-  ['nothing', 'unknown', {}],
-  ['convergenceMs', 'valid', { convergenceMs: 6000 }],
+  ['convergenceMs', 'valid', { done: 'acknowledged', convergenceMs: 6000 }],
   ['`done`', 'valid', { done }],
   ['that it has no background work', 'invalid', { done: 'acknowledged' }],
 ])('a strict test of a slow system is judged by what it declares: %s (%s)', async (_, verdict, fields) => {
@@ -95,14 +93,13 @@ it.each<[string, string, Partial<WorkloadDefinition>]>([
     strict: true,
   });
   expect(results.verdict).toBe(verdict);
-  expect(results.causes?.some(({ code }) => code === 'assumption')).toBe(verdict === 'unknown');
   const { reasons, assumptions } = results;
   expect((await analyzeRun(folder, { workload })).results).toMatchObject({ reasons, assumptions });
 });
 
 it.each([2, 4, 5])('the runner reports a write that is missing from one in %i final reads', async (every) => {
   let reads = 0;
-  const fields = { done: { ...done, ask: () => undefined }, reads: ['read'] };
+  const fields = { reads: ['read'] };
   const isStale = (): boolean => reads++ % every === 0;
   const { results } = await runShop(() => 0, 'read', undefined, fields, { isStale, isCompared: false });
   expect(results.reasons).toEqual(['orders: 7 is not charged.']);
@@ -133,6 +130,7 @@ it.each([
       name: 'orders',
       generator: ({ unique }) => ({ f: 'order', value: unique() }),
       final: { f: 'drain' },
+      done,
       checker: allAreCharged,
     },
     client: clientOf((__, { f, value = null }) => ({

@@ -5,7 +5,6 @@ import { isDeepStrictEqual } from 'node:util';
 
 import { pauseFor } from '../../../util/pause-for.ts';
 import { checkersOf } from '../../checkers/checkers-of.ts';
-import type { Assumption } from '../../history/assumption.ts';
 import { isCheckedApart, type HistoryEvent, type OperationEvent } from '../../history/event.ts';
 import type { ReasonCode } from '../../history/reason.ts';
 import type { Recorder } from '../../history/recorder.ts';
@@ -46,7 +45,6 @@ interface SettleParts {
   readonly onWaiting: () => void;
   readonly print: (line: string) => void;
   readonly remark: (sentence: string) => void;
-  readonly assume: (assumption: Assumption) => void;
   readonly report: (code: ReasonCode, message: string) => void;
   readonly signal: AbortSignal;
 }
@@ -87,35 +85,21 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
     // A cluster always gets the wait, because `done` may cover only part of its background work. For example, it may
     // not cover the copying of data.
     const isCaughtUp =
-      work?.isSeen === true && check.view.application !== undefined && check.view.faults.all.length > 0;
+      work !== undefined && check.view.application !== undefined && check.view.faults.all.length > 0;
     if (!isCaughtUp) await wait(parts, expectsWork ? convergenceMs : 2 * PAUSE_MS);
     const rounds = new Rounds(parts, before, held);
-    const patienceMs = Math.max(convergenceMs, work?.unseenBacklogMs ?? 0);
-    const first = await rounds.performFirst(finals === 'reads' ? patienceMs : 0);
+    const first = await rounds.performFirst(finals === 'reads' ? convergenceMs : 0);
     const objection = rounds.isOpen ? (rounds.answer?.sentences[0] ?? 'the history is invalid.') : undefined;
     if (rounds.isOpen)
-      await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, patienceMs);
-    if (objection !== undefined && rounds.isAccepted) noteLateWork(parts, objection);
+      await (finals === 'reads' ? repeatReads : repeatWrites)(parts, rounds, first, convergenceMs);
+    if (objection !== undefined && rounds.isAccepted)
+      parts.remark(
+        `The system needed time to settle. The checker had rejected an earlier round of final operations: ${objection}`,
+      );
     unread = rounds.unread;
     return rounds.revision;
   });
   return unread;
-}
-
-/**
- * Records that the checker accepted only a later round. Late work looks like lost work at first, but a real violation
- * may also disappear with time. Only the test can say which of the two happened.
- */
-function noteLateWork({ workload, remark, assume }: SettleParts, objection: string): void {
-  const said = `The checker had rejected an earlier round of final operations: ${objection}`;
-  if (workload.done !== undefined || workload.convergenceMs !== undefined)
-    return remark(`The system needed time to settle. ${said}`);
-  assume({
-    code: 'late_work',
-    message: `The runner assumed that the system only needed time to settle. ${said}`,
-    remedy:
-      "If the system may finish its work late, give the workload `done` or `convergenceMs`. Otherwise, write `done: 'acknowledged'`.",
-  });
 }
 
 /**

@@ -5,6 +5,7 @@ import { isOperation } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
+import { transactionModelOf } from '../../workloads/resolve-workload.ts';
 import { isDoneWhenAcknowledged, type Done, type Workload } from '../../workloads/workload.ts';
 
 /** A write that the system has acknowledged. */
@@ -24,10 +25,13 @@ export type WorkProbe = (open: readonly Job[], read: Read) => Promise<(jobs: rea
 
 /** False if a write is known to be done when it is acknowledged, because the test says so, or a built-in workload demands it. */
 export function hasJobs(workload: Workload): boolean {
-  const { done, convergenceMs } = workload;
+  const { name, done, convergenceMs, isolation } = workload;
   if (done !== undefined) return !isDoneWhenAcknowledged(workload);
-  const options = builtInOptions(workload);
-  return options === undefined || (convergenceMs !== undefined && options['consistency'] !== 'linearizable');
+  const mayLag = convergenceMs !== undefined || name === 'kafka';
+  const isStrict =
+    builtInOptions(workload)?.['consistency'] === 'linearizable' ||
+    (isolation === 'strict-serializable' && transactionModelOf(workload) !== undefined);
+  return mayLag && !isStrict;
 }
 
 /** Returns undefined if the runner knows no read that shows whether a job is done. */

@@ -154,9 +154,8 @@ export class WorkloadRunner implements ClientControl {
   #hasSucceeded = false;
   #hasReadFinals = false;
   /**
-   * How much longer than usual a final operation is retried. If the runner cannot see an application's work, it does
-   * not restart the services after the faults of their dependencies. The services' connection pools may then be full of
-   * dead connections, and each attempt clears only one of them.
+   * The extra time for the final operations of an application. After a fault of a dependency, the connection pools of its
+   * services may be full of dead connections, and each attempt clears only one of them.
    */
   #extraFinalMs = 0;
 
@@ -195,7 +194,7 @@ export class WorkloadRunner implements ClientControl {
       for (const { running } of this.#groups) running.observeFaults(faults);
     });
     options.recorder.subscribe((event) => {
-      if (noteOf(event)?.kind === 'unseen-work') this.#extraFinalMs = 3 * readyTimeoutMs;
+      if (noteOf(event)?.kind === 'services') this.#extraFinalMs = 3 * readyTimeoutMs;
       this.#follower.observe(event);
     });
   }

@@ -9,6 +9,7 @@ import { RULES } from '../../history/run-notes.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
 import { EXTRA_WORKLOAD_NAMES, WORKLOAD_NAMES } from '../../workloads/workload-names.ts';
 import type { Experiment } from './experiment.ts';
+import { requireDone } from './require-done.ts';
 
 const aboveZero = expecting('a number above 0', (value: number) => value > 0);
 
@@ -72,6 +73,7 @@ export function checkExperiment(experiment: Experiment): void {
   checkOptions('runExperiment', schema, experiment, RENAMED);
   checkClient(experiment);
   const main = resolveWorkload(experiment);
+  if (main !== undefined) requireDone(main);
   if (experiment.extraWorkloads?.includes('list-append') === true && main?.storeModel === undefined)
     throw wrong(
       'extraWorkloads',

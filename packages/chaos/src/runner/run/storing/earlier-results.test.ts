@@ -6,13 +6,13 @@ import { expect, it } from 'vitest';
 import { analyzeRun } from '../../../seaworthy/system/analyze-run.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Verdict } from '../../verdict/results.ts';
-import type { Workload } from '../../workloads/workload.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { clientOf, runInMemory } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
 
-function judging(verdict: Verdict): Workload {
-  return { name: 'tickets', generator: { f: 'take' }, checker: () => ({ verdict }) };
+function judging(verdict: Verdict): WorkloadDefinition {
+  return { name: 'tickets', done: 'acknowledged', generator: { f: 'take' }, checker: () => ({ verdict }) };
 }
 
 it('analyze keeps the earlier results and report when the verdict changes', async () => {

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 
-import type { Workload } from '@seaworthy/chaos/runner';
+import type { WorkloadDefinition } from '@seaworthy/chaos/runner';
 
-export function createWorkload(): Workload {
+export function createWorkload(): WorkloadDefinition {
   return {
     name: 'items',
+    done: 'acknowledged',
     generator: ({ unique }) => ({ f: 'push', value: unique() }),
     final: { f: 'drain' },
     checker(operations) {

@@ -1,8 +1,9 @@
-import type { Json, Workload } from '@seaworthy/chaos/runner';
+import type { Json, WorkloadDefinition } from '@seaworthy/chaos/runner';
 
-export function createWorkload(final: string): Workload {
+export function createWorkload(final: string): WorkloadDefinition {
   return {
     name: 'jobs',
+    done: 'acknowledged',
     generator: ({ unique }) => ({ f: 'push', value: unique() }),
     final: { f: final },
     checker(operations) {

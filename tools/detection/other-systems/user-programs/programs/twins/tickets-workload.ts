@@ -1,5 +1,5 @@
 import type { HistoryEvent } from '@seaworthy/chaos';
-import type { Checkers, CompletedOperation, Workload } from '@seaworthy/chaos/runner';
+import type { Checkers, CompletedOperation, WorkloadDefinition } from '@seaworthy/chaos/runner';
 
 const sold = new Set<unknown>();
 function noTicketTwice(operations: readonly CompletedOperation[]): string[] {
@@ -21,9 +21,10 @@ const inOrder = {
   }),
 } satisfies Checkers;
 
-export function createWorkload(): Workload {
+export function createWorkload(): WorkloadDefinition {
   return {
     name: 'tickets',
+    done: 'acknowledged',
     generator: { f: 'ticket' },
     final: { f: 'read', key: 'closed' },
     checker: [noTicketTwice, inOrder],

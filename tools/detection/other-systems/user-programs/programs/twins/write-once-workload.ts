@@ -1,4 +1,4 @@
-import type { StatefulGenerator, Workload } from '@seaworthy/chaos/runner';
+import type { StatefulGenerator, WorkloadDefinition } from '@seaworthy/chaos/runner';
 
 const generator: StatefulGenerator = {
   start() {
@@ -7,9 +7,10 @@ const generator: StatefulGenerator = {
   },
 };
 
-export function createWorkload(): Workload {
+export function createWorkload(): WorkloadDefinition {
   return {
     name: 'write-once',
+    done: 'acknowledged',
     generator,
     final: ({ keys }) => keys.map((key) => ({ f: 'read', key })),
     checker(operations) {

@@ -2,7 +2,7 @@
 // individually. It therefore respects the test's list of faults, the options `except` and `waive`, and the limits of
 // the environment.
 import type { Environment } from '../../../environment/environment.ts';
-import { isBackend, isCluster, serviceOf, type Application } from '../../../history/application.ts';
+import { isCluster, serviceOf, type Application } from '../../../history/application.ts';
 import { reachesMajority, type Effect } from '../../../history/effects.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { peersOf, targetsOf } from '../../interface/nodes.ts';
@@ -32,8 +32,6 @@ export interface ScopeFacts {
   readonly fitting: readonly Fault[];
   readonly keepsMajority: boolean;
   readonly application?: Application | undefined;
-  /** Set if a restart of a worker could hide that it was stuck. */
-  readonly hasUnseenWork?: boolean;
 }
 
 /** Undefined if a round would have nothing to do. */
@@ -99,15 +97,11 @@ export function isReplacedBy({ kinds }: RoundScope, { effects = [], reach }: Fau
 }
 
 /** One entry for each node, so that a larger role gets more rounds. */
-function groupsOf(
-  { environment, application, hasUnseenWork }: ScopeFacts,
-  mayLoseMajority: boolean,
-): RoundGroup[] {
+function groupsOf({ environment, application }: ScopeFacts, mayLoseMajority: boolean): RoundGroup[] {
   return targetsOf(environment).flatMap((node): RoundGroup[] => {
     const service = application && serviceOf(application, node);
     if (application === undefined || service === undefined)
       return [{ node, reach: mayLoseMajority ? 'majority' : 'minority' }];
-    if (hasUnseenWork === true && !isBackend(application, service)) return [];
     const hasQuorum = isCluster(application, service) && peersOf(environment, node).length >= 3;
     return [{ node, reach: !hasQuorum ? 'node' : mayLoseMajority ? 'majority' : 'minority' }];
   });

@@ -1,8 +1,9 @@
-import { gen, type Workload } from '@seaworthy/chaos/runner';
+import { gen, type WorkloadDefinition } from '@seaworthy/chaos/runner';
 
-export function createWorkload(): Workload {
+export function createWorkload(): WorkloadDefinition {
   return {
     name: 'numbers',
+    done: 'acknowledged',
     generator: gen.mix([({ unique }) => ({ f: 'add', value: unique() }), { f: 'read' }]),
     final: { f: 'read' },
     checker(operations) {
