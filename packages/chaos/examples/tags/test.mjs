@@ -7,6 +7,7 @@ export default defineTest({
   // How a node is started.
   system: {
     name: 'my-store',
+    runtime: 'node', // It reads the time only through JavaScript.
     ports: { http: 8080 },
     command: ({ index, nodes }) => [
       process.execPath,

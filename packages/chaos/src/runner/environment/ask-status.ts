@@ -14,7 +14,8 @@ export async function askStatus(
   if (hasStatus(system, node)) return await system.status(node.clientUrl, signal, node);
   if ((await environment.listens?.(node.id)) === false) {
     const isPortless = node.ports !== undefined && Object.keys(node.ports).length === 0;
-    throw new Error(isPortless ? 'it is not running' : 'it is not listening on its first port');
+    const hint = node.hasClients === false ? "; if it has none, give its role `ports: 'none'`" : '';
+    throw new Error(isPortless ? 'it is not running' : `it is not listening on its first port${hint}`);
   }
   const isPrimary = system.hasStatus === false && system.leadership === 'fixed' && node.id === nodes[0]?.id;
   const seemsToLead = environment.relay?.leadsSince?.(node.id) !== undefined;

@@ -70,7 +70,7 @@ export interface RoleDefinition<Port extends string = string> {
 }
 
 interface Role extends Omit<RoleDefinition, 'ports'> {
-  /** With a compose file, `none` declares that the services of the role listen on no port, whatever their image exposes. */
+  /** `none` declares a worker that listens on no port, whatever ports the system has or a compose service exposes. */
   readonly ports?: NonNullable<RoleDefinition['ports']> | 'none';
 }
 
@@ -93,7 +93,10 @@ export interface SystemDescription<Port extends string = string>
   readonly requires?: Readonly<Record<string, string>>;
   /** Set this if nodes tell each other their addresses. A run behind proxies is then refused before a node starts. */
   readonly needsOwnAddress?: boolean;
-  /** `node` for a Node.js program, whose clocks can be set more freely. Default `native`. */
+  /**
+   * `node` declares a Node.js program that reads the time only through JavaScript, so that its clock faults need no
+   * libfaketime. Default `native`.
+   */
   readonly runtime?: 'node' | 'native';
   /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
   readonly clocks?: 'wall' | 'wall-and-monotonic';
@@ -159,18 +162,23 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
     return Object.keys(ports).length > 0 ? ports : undefined;
   };
   const kinds = names.length > 0 ? names : [''];
-  const portless = kinds.find(
-    (role) => ownerOf(own, role, 'command').command !== undefined && !portsOf(role),
-  );
-  if (portless !== undefined)
+  const hasCommand = (role: string): boolean => ownerOf(own, role, 'command').command !== undefined;
+  const isPortless = (role = ''): boolean =>
+    roles[role]?.ports === null || (hasCommand(role) && portsOf(role) === undefined);
+  if (kinds.some(hasCommand) && !kinds.some(portsOf))
     throw new ChaosError(
       'bad_arguments',
-      `system${portless && `.roles.${portless}`}.ports: expected ports by name, such as { client: 6379 }`,
+      `system${names.length > 0 ? `.roles.${names[0]}` : ''}.ports: expected ports by name, such as { client: 6379 }; a worker may listen on no port, but it needs a role beside one that clients connect to`,
     );
   // With a compose file, a role that declares no ports uses the ports of its services. It must not inherit the ports of
   // another role.
-  const ports = kinds.every(portsOf) ? portsOf(kinds[0]) : undefined;
-  const rolesWithoutStatus = kinds.filter((role) => ownerOf(own, role, 'status').status === undefined);
+  const ports = kinds.every((role) => portsOf(role) ?? hasCommand(role))
+    ? kinds.map((role) => portsOf(role)).find(Boolean)
+    : undefined;
+  const rolesWithoutStatus = kinds.filter(
+    // The system's `status` would ask a worker at a port that it does not have.
+    (role) => (isPortless(role) ? roles[role] : ownerOf(own, role, 'status'))?.status === undefined,
+  );
   const hasStatus = rolesWithoutStatus.length < kinds.length;
   const { leadership = hasStatus ? 'elected' : 'none' } = own;
   if (leadership === 'elected' && !hasStatus)
@@ -198,7 +206,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
       return {
         ...startersOf(own, byNode),
         rolesWithoutStatus,
-        isPortless: (node) => roles[byNode.get(node) ?? '']?.ports === null,
+        isPortless: (node) => isPortless(byNode.get(node)),
         portsOf: (node) => roles[byNode.get(node) ?? '']?.ports ?? portsOf(),
         // Supply the node's role here, because an environment reads clocks through `status` and does not know the
         // roles.

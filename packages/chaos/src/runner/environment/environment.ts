@@ -281,11 +281,16 @@ export interface Environment {
   readonly lateSetUps?: readonly string[];
   /** @internal Whether the nodes were started with clocks that can be set. Known once `stop` has resolved. */
   readonly hasReplacedClocks?: boolean;
+  /**
+   * @internal Set if `setClock` moves only the clocks of JavaScript, and the nodes may read others. It holds the remedy.
+   */
+  readonly partialClocks?: string | undefined;
   /** The deadline of `start`, if it needs longer than other calls. */
   readonly startTimeoutMs?: number;
   /** Starts all nodes and resolves when their processes run (not when they have a leader). */
   start(): Promise<void>;
-  capability(fault: FaultClass): Capability;
+  /** Whether the fault can be injected on `node`, or without that argument on any node. */
+  capability(fault: FaultClass, node?: string): Capability;
   /** SIGKILL for every process of the node; resolves when all are gone. */
   kill(node: string): Promise<void>;
   /**

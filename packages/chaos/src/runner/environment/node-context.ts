@@ -10,6 +10,7 @@ export function portsOf(
   system: SystemUnderTest,
   node: string,
 ): readonly (PortSpec & { readonly name: string })[] {
+  if (system.isPortless?.(node) === true) return [];
   return Object.entries(system.portsOf?.(node) ?? system.ports ?? DEFAULT_PORTS).map(([name, spec]) => ({
     ...spec,
     name,
@@ -24,6 +25,11 @@ export function tcpPortsOf(system: SystemUnderTest, node: string): ReturnType<ty
 /** A node that listens at `host` on the port numbers that its system declares. */
 export function locationAt(system: SystemUnderTest, id: string, host: string): NodeLocation {
   return { id, host, ports: Object.fromEntries(portsOf(system, id).map(({ name, port }) => [name, port])) };
+}
+
+/** The URL of the first port. A node without ports gets the port 0, at which nothing can listen. */
+export function clientUrlOf(host: string, ports: NodeLocation['ports']): string {
+  return `http://${host}:${Object.values(ports)[0] ?? 0}`;
 }
 
 /** `host:port` of the peers' port: the second one, or the only one. */

@@ -156,7 +156,7 @@ export interface SystemUnderTest extends Partial<StopSettings> {
    * from this value.
    */
   readonly electionTimeoutMs: number;
-  /** `node`: a program for Node.js, whose clocks a preloaded module can set. `native`: anything else. */
+  /** `node`: a Node.js program that reads the time only through JavaScript. `native`: anything else. */
   readonly runtime: 'node' | 'native';
   /** The clocks that `clock-jump` and `clock-drift` move. Default `wall`, since leases may rely on a monotonic clock. */
   readonly clocks?: 'wall' | 'wall-and-monotonic';
@@ -181,7 +181,7 @@ export interface SystemUnderTest extends Partial<StopSettings> {
   readonly ports?: Readonly<Record<string, PortSpec>>;
   /** The ports of a node whose role declares its own ports. They replace `ports`. */
   portsOf?(node: string): Readonly<Record<string, PortSpec>> | undefined;
-  /** @internal Whether the test declares that a service of a compose file listens on no port. */
+  /** @internal Whether the node is a worker that listens on no port. It counts as up while it runs. */
   isPortless?(node: string): boolean;
   /** Called before the first start of a node, and after its data was wiped. Earlier nodes are already running. */
   setUp?(context: NodeContext, actions: NodeActions): Promise<void>;

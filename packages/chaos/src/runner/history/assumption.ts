@@ -5,6 +5,7 @@
 export const ASSUMPTION_CODES = [
   'late_work',
   'unseen_work',
+  'partial_clocks',
   'undeclared_refusals',
   'without_outages',
   'without_aid',

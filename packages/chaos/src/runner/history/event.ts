@@ -153,6 +153,10 @@ export interface FaultFindings {
   readonly leadsAsBefore?: boolean;
   /** The nodes that outlasted the grace period of a graceful stop, with commas between them. */
   readonly killedNodes?: string;
+  /** Set if a clock fault moved only the clocks of JavaScript, and the program may read others. It holds the remedy. */
+  readonly partialClocks?: string;
+  /** For a clock fault: which other nodes have a clock that cannot be set, and why. */
+  readonly fixedClocks?: string;
 }
 
 /** The nodes of the cluster, and the nodes and links that the runner has currently disabled. */

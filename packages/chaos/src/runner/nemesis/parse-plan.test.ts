@@ -47,6 +47,7 @@ describe('parseFaultPlan', () => {
     shares: ['majority', 'all'],
     losesPower: true,
     groups: [{ node: 'n1', reach: 'majority' }],
+    withFixedClocks: [],
   }) as Fault;
   for (const fault of [
     ...FAULTS.map(({ fault }) => (fault.name === round.name ? round : fault)),

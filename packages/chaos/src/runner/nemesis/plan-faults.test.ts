@@ -99,7 +99,7 @@ describe('a plan', () => {
         const plan = planFaults({ seed, nodes: NODES, durationMs: 300_000, electionTimeoutMs: 1000 });
         for (const { action } of plan) {
           if (action.kind !== 'clock-jump') continue;
-          expect(Math.abs(action.setting.offsetMs)).toBeGreaterThan(2000);
+          expect(Math.abs(action.setting.offsetMs)).toBeGreaterThanOrEqual(2000);
           if (action.setting.clocks === 'wall-and-monotonic')
             expect(action.setting.offsetMs).toBeGreaterThan(0);
         }

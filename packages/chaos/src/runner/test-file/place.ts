@@ -1,3 +1,4 @@
+import { ChaosError } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { createComposeEnvironment } from '../environment/containers/compose/compose-environment.ts';
@@ -18,6 +19,11 @@ export function place(
   const described = placement.system && systemOf(placement.system);
   const ofRoles = described?.forRoles?.(roles.byNode);
   const system = described && roles.byNode.size > 0 ? { ...described, ...ofRoles } : described;
+  if (compose === undefined && roles.withClients.every((node) => system?.isPortless?.(node) === true))
+    throw new ChaosError(
+      'bad_arguments',
+      'clientRoles: expected a role that has ports, since clients connect to it',
+    );
   const make = async (options: Omit<EnvironmentOptions, 'system'>): Promise<Environment> => {
     if (system === undefined || compose !== undefined) {
       const ofCompose = {

@@ -33,7 +33,7 @@ import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
 import { SERVICE_RULES, toLinearizability } from './all-checks.ts';
 import { describeViolation } from './describe-findings.ts';
-import { findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
+import { assumptionOfClocks, findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
@@ -107,6 +107,7 @@ export function concludeRun(findings: RunFindings): Results {
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
   const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view)];
+  if (!reports.some(isInvalid)) assumptions.push(...assumptionOfClocks(view, findings.requirements));
   const { verdict, causes } = conclude(reports, own, located, [
     ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
     ...(run?.strict === true && !reports.some(isInvalid) ? objectTo(assumptions) : []),

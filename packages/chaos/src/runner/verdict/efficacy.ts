@@ -1,8 +1,10 @@
 import { nearest } from '@seaworthy/client/internal';
 
+import type { Assumption } from '../history/assumption.ts';
 import type { FaultRecord } from '../history/event.ts';
-import { aimsAtLeader } from '../history/fault-record.ts';
+import { aimsAtLeader, hasEffect } from '../history/fault-record.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
+import { ONLY_JAVASCRIPT } from '../nemesis/faults/clock/clock-coverage.ts';
 import { FAULTS } from '../nemesis/faults/index.ts';
 import { isPartition, showsNoTraffic } from '../nemesis/faults/network/partition-evidence.ts';
 import type { FaultWindow } from '../view/fault-windows.ts';
@@ -40,6 +42,19 @@ export function findInconclusiveReasons(
     ...as('fault_without_effect', findLackingFaults(view, required)),
     ...as('partition_without_effect', findVainPartitions(view, required, elections)),
   ];
+}
+
+/**
+ * A requested clock fault that found nothing counts only if it moved the clock that the program reads. A random round
+ * is exempt, because clock jumps are only one of its kinds of strikes.
+ */
+export function assumptionOfClocks({ faults }: RunView, { nemeses }: RunRequirements): Assumption[] {
+  const [remedy] = [...attemptsByName(nemeses, faults.all).values()]
+    .flat()
+    .filter((fault) => fault.status === 'installed' && !hasEffect(fault, 'overlaps-at-random'))
+    .flatMap(({ findings }) => findings?.partialClocks ?? []);
+  const message = `The requested clock faults found nothing, but ${ONLY_JAVASCRIPT}.`;
+  return remedy === undefined ? [] : [{ code: 'partial_clocks', message, remedy }];
 }
 
 function findLackingOperations(view: RunView, minOperations: number): string[] {

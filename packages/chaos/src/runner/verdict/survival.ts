@@ -87,7 +87,10 @@ export function describeSurvival(view: RunView, isSafe: boolean, locations: read
   const installed = view.faults.installed.filter((fault) => !onlyPrepares(view, fault));
   const classOf = (fault: FaultRecord): string => classIn(view, fault);
   const violated = findCulprit(view, locations);
-  return [...new Set(installed.map(classOf))].map((name) => {
+  // A clock fault that may have missed the program's clock shows nothing unless it has found a violation.
+  const isTelling = (fault: FaultRecord): boolean =>
+    fault.findings?.partialClocks === undefined || [violated, 'random rounds'].includes(classOf(fault));
+  return [...new Set(installed.filter(isTelling).map(classOf))].map((name) => {
     const services = installed.flatMap((fault) => (classOf(fault) === name && impacts.get(fault.id)) || []);
     const total = (field: 'operations' | 'ok'): number =>
       services.reduce((all, service) => all + service[field], 0);

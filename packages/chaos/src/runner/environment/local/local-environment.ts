@@ -44,7 +44,7 @@ import type {
   WipeResult,
 } from '../environment.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
-import { peerAddressOf } from '../node-context.ts';
+import { peerAddressOf, portsOf } from '../node-context.ts';
 import { StrayProcesses } from '../process/stray-processes.ts';
 import { LOCAL_SHELL, WINDOWS_REMEDY } from '../shell.ts';
 import { lookUpUser } from '../system-user.ts';
@@ -61,6 +61,7 @@ import { replaceFile } from './replace-file.ts';
 const DISK_SHIM = fileURLToPath(
   new URL('../../../../src/runner/environment/local/disk-faults.cjs', import.meta.url),
 );
+const NO_SHIM = "it is not a Node.js program, or has lost the runner's NODE_OPTIONS";
 const CLOCK_MS = 1000;
 /** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
 const LISTEN_MS = 10_000;
@@ -197,6 +198,10 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     return this.#wallClocks?.wasLoaded ?? true;
   }
 
+  get partialClocks(): string | undefined {
+    return this.#wallClocks instanceof PreloadedClocks ? this.#wallClocks.partialClocks : undefined;
+  }
+
   get caveats(): readonly Caveat[] {
     return this.#wallClocks?.caveats ?? [];
   }
@@ -215,19 +220,24 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     else
       for (const node of this.names) {
         await this.restart(node);
-        if (node !== this.names.at(-1)) await this.#awaitListening(node);
+        if (node !== this.names.at(-1) && portsOf(this.system, node).length > 0)
+          await this.#awaitListening(node);
       }
     await this.#wallClocks?.verify();
   }
 
-  capability(fault: FaultClass): Capability {
+  capability(fault: FaultClass, node?: string): Capability {
     if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
     if (fault === 'pause' && process.platform === 'win32') {
       return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
     }
-    if ((fault === 'clock-wall' || fault === 'clock-monotonic') && this.#wallClocks !== undefined)
-      return this.#wallClocks.capability(fault);
-    return { available: true };
+    if (fault !== 'clock-wall' && fault !== 'clock-monotonic') return { available: true };
+    if (this.#wallClocks !== undefined) return this.#wallClocks.capability(fault, node);
+    // A system with `runtime: 'node'` may still have a service in another language, such as its database.
+    const hasShim = (id: string): boolean => this.node(id).hasLoadedShim;
+    return node === undefined || hasShim(node) || !this.names.some(hasShim)
+      ? { available: true }
+      : { available: false, reason: `the clock of ${node} cannot be set: ${NO_SHIM}` };
   }
 
   async kill(node: string): Promise<void> {
@@ -263,6 +273,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   async listens(node: string): Promise<boolean> {
     const { process } = this.node(node);
+    if (portsOf(this.system, node).length === 0) return process.running;
     // If processes cannot be listed, a server may still be running unnoticed after its command has exited.
     const mayRun = process.running || process.count() === undefined;
     return mayRun && (await this.network.listens(node, 'first port'));

@@ -1,8 +1,9 @@
+import { existsSync } from 'node:fs';
 import { appendFile, chmod, chown, mkdir, readdir, rm } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 
 import { ChaosError } from '../../../errors.ts';
-import { shimEnvironment } from '../controls/clock/clock-control.ts';
+import { HOST_CLOCK, shimEnvironment, shimSetting } from '../controls/clock/clock-control.ts';
 import type { DiskHost, NodeDisks } from '../controls/disk/node-disks.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
 import type { Shutdown, WipeResult } from '../environment.ts';
@@ -10,7 +11,7 @@ import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
 import { nodeActions, setUpNode } from '../node-actions.ts';
-import { nodeContext, tcpPortsOf } from '../node-context.ts';
+import { nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
 import { NodeProcess, type CommandExit, type NodeLaunch } from '../process/node-process.ts';
 import { HAS_PROC } from '../process/process-table.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
@@ -21,6 +22,8 @@ import type { LocalNetwork } from './local-network.ts';
 import type { NodeFolders } from './node-folders.ts';
 import type { HookedNode, NodeHook } from './node-hook.ts';
 import { findHolders } from './node-sockets.ts';
+import { replaceFile } from './replace-file.ts';
+import { restrictingOption } from './restricting-option.ts';
 
 /** What all nodes of a local cluster share. */
 export interface LocalCluster {
@@ -120,12 +123,18 @@ export class LocalNode implements HookedNode {
     return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
   }
 
+  /** Whether a process of the node has loaded the module that a system with `runtime: 'node'` gets. */
+  get hasLoadedShim(): boolean {
+    return existsSync(`${this.clockFile}.taken`);
+  }
+
   /**
-   * The processes that listen on the node's TCP ports. Undefined if the node has no TCP ports, or if the kernel does
-   * not provide this information.
+   * The processes that listen on the node's TCP ports, or all processes of a node without ports. Undefined if the node
+   * has only UDP ports, or if the kernel does not provide this information.
    */
   async servers(): Promise<readonly number[] | undefined> {
     const { network, system } = this.#cluster;
+    if (portsOf(system, this.id).length === 0) return this.process.pids();
     const listeners = network.listeners(this.id);
     if (listeners === undefined || tcpPortsOf(system, this.id).length === 0) return undefined;
     return await findHolders(listeners, this.process.pids()).catch(() => undefined);
@@ -208,7 +217,9 @@ export class LocalNode implements HookedNode {
   }
 
   async #prepare(): Promise<void> {
-    const { hooks, system, user } = this.#cluster;
+    const { hooks, system, user, hasShim } = this.#cluster;
+    // The module confirms each setting, so this one shows which nodes load it.
+    if (hasShim) await replaceFile(this.clockFile, shimSetting(HOST_CLOCK, 0, 0));
     for (const hook of hooks) await hook.prepare?.(this);
     // PostgreSQL refuses a data directory that others can read.
     if (system.ports !== undefined) await chmod(this.dataDir, 0o700);
@@ -236,14 +247,23 @@ export class LocalNode implements HookedNode {
     const { system, hooks } = this.#cluster;
     const { argv, env } = this.command();
     const isDescribed = system.ports !== undefined;
-    const variables = { ...this.#variables(), ...(isDescribed && { PATH: pathWithSbin() }), ...env };
+    const ours = this.#variables();
+    const variables: Record<string, string> = {
+      ...ours,
+      ...(isDescribed && { PATH: pathWithSbin() }),
+      ...env,
+    };
+    // The command's own options are added to the runner's modules, unless they would forbid loading these.
+    const [modules, own] = [ours['NODE_OPTIONS'], env?.['NODE_OPTIONS']];
+    if (modules !== undefined && own !== undefined && restrictingOption(argv, own) === undefined)
+      variables['NODE_OPTIONS'] = `${modules} ${own}`;
     for (const hook of hooks) Object.assign(variables, hook.variables?.(this, env));
     return {
       argv,
       env: variables,
       cwd: isDescribed ? this.dataDir : undefined,
       wrap: ([program = '', ...args]) => {
-        const path = variables.PATH ?? process.env['PATH'] ?? '';
+        const path = variables['PATH'] ?? process.env['PATH'] ?? '';
         // Check here, because behind a wrapper command a missing program would show up only as an exit code.
         if (process.platform !== 'win32' && findProgram(program, path) === undefined)
           throw new ChaosError(

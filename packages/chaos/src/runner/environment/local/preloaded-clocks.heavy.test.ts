@@ -83,6 +83,7 @@ async function start(
 describe.runIf(process.platform === 'linux')('the wall clock on a computer without libfaketime', () => {
   it.for([
     ['by its absolute path', 'exec "$NODE" server.cjs'],
+    ['with a flag of its own that Node.js also has', '"$NODE" server.cjs --permission --policy lru'],
     ['by npm', 'npm start --no-update-notifier'],
     ['by tsx', '"$NODE" "$TSX" server.cjs'],
     ['as a cluster', '"$NODE" cluster.cjs'],
@@ -129,6 +130,12 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
   const network = process.allowedNodeEnvironmentFlags.has('--allow-net') ? '--allow-net' : '';
   const restricted = `${permission} ${network} --allow-fs-read=./server.cjs`;
 
+  it('is left alone if the NODE_OPTIONS restrict Node.js', async () => {
+    const { environment, ask } = await start('"$NODE" -e "$SERVER"', { NODE_OPTIONS: restricted, SERVER });
+    await ask();
+    expect(await clockJump.unsupported?.(environment)).toMatch(/permission prevents/);
+  });
+
   it.for([
     ['another program', 'perl server.pl', /is not a Node.js program/],
     [
@@ -141,13 +148,12 @@ describe.runIf(process.platform === 'linux')('the wall clock on a computer witho
       '"$NODE" launcher.cjs env NODE_OPTIONS= "$NODE" server.cjs',
       /has lost/,
     ],
-    ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /permission prevents/],
-    ['a script that restricts Node.js', '"$NODE" $RESTRICTED -e "$SERVER"', /started again without/],
+    ['a command that restricts Node.js', `"$NODE" ${restricted} -e "$SERVER"`, /started again without/],
   ] as const)(
     'cannot be controlled for %s, and the message says what to install',
     async ([, line, reason], { skip }) => {
       skip(findProgram('perl', pathWithSbin()) === undefined);
-      const { environment, ask } = await start(line, { RESTRICTED: restricted, SERVER });
+      const { environment, ask } = await start(line, { SERVER });
       await ask();
       const found = await clockJump.unsupported?.(environment);
       expect(found).toMatch(reason);

@@ -4,7 +4,6 @@
 import { chmod, mkdir, readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 
-import { ChaosError } from '../../../errors.ts';
 import { poll } from '../../../util/retry.ts';
 import {
   awaitSetting,
@@ -14,14 +13,17 @@ import {
   WALL_CLOCK_SHIM,
   type TakenSetting,
 } from '../controls/clock/clock-control.ts';
+import { ClockObstacles } from '../controls/clock/clock-obstacles.ts';
 import { programObstacle } from '../controls/clock/faketime-obstacle.ts';
 import { INSTALL_LIBFAKETIME } from '../controls/clock/faketime.ts';
-import { START_MS, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import { PORTLESS_START_MS, START_MS, type ClockAccess } from '../controls/clock/native-clocks.ts';
 import type { Capability, Caveat, ClockReading, ClockSetting, EnvironmentOptions } from '../environment.ts';
+import { portsOf } from '../node-context.ts';
 import { readEnd } from '../process/exits/log-tail.ts';
 import { LOCAL_SHELL } from '../shell.ts';
 import type { NodeCommand } from '../system.ts';
 import { replaceFile } from './replace-file.ts';
+import { restrictingOption } from './restricting-option.ts';
 
 /** What {@link PreloadedClocks} needs of the local environment. */
 export interface PreloadAccess extends ClockAccess {
@@ -32,7 +34,7 @@ export interface PreloadAccess extends ClockAccess {
   logFile(node: string): string;
   /** Whether the node runs and is not paused. */
   isAwake(node: string): boolean;
-  /** The processes that listen on the node's TCP ports; undefined if the kernel does not tell. */
+  /** The processes that do the node's work; undefined if the kernel does not tell. */
   servers(node: string): Promise<readonly number[] | undefined>;
 }
 
@@ -44,8 +46,6 @@ interface NodeClock {
 }
 
 const REAL_TIME: ClockSetting = { offsetMs: 0, rate: 1, clocks: 'wall' };
-/** With these options, Node.js refuses to load a module that the command has not allowed. */
-const RESTRICTION = /--(?:experimental-)?(?:permission|policy)\b/;
 const POLL_MS = 100;
 /** A busy process may need this long to record that it has a listening socket. */
 const EVIDENCE_MS = 5000;
@@ -55,6 +55,10 @@ const REMEDY =
     ? `libfaketime is not installed: ${INSTALL_LIBFAKETIME}`
     : `libfaketime needs Linux: run the test there, after ${INSTALL_LIBFAKETIME}`;
 
+const PARTIAL_REMEDY =
+  "If the program reads the time only through JavaScript, give the system `runtime: 'node'`. " +
+  `Otherwise ${process.platform === 'linux' ? 'run' : 'run the test on Linux, after'} ${INSTALL_LIBFAKETIME}.`;
+
 /** The environment adds `variables` to each command, and calls `verify` once all nodes were started. */
 export class PreloadedClocks {
   /**
@@ -63,28 +67,26 @@ export class PreloadedClocks {
   readonly caveats: readonly Caveat[] = [];
   /** Whether a process has loaded the module. Known once `verify` or `stop` has resolved. */
   wasLoaded = false;
+  readonly partialClocks: string = PARTIAL_REMEDY;
   readonly #options: EnvironmentOptions;
   readonly #access: PreloadAccess;
   readonly #clocks = new Map<string, NodeClock>();
-  #obstacle: string | undefined;
+  readonly #obstacles: ClockObstacles;
   #sequence = 0;
 
   constructor(options: EnvironmentOptions, access: PreloadAccess) {
     this.#options = options;
     this.#access = access;
+    this.#obstacles = new ClockObstacles(options);
   }
 
-  capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {
-    const { name } = this.#options.system;
-    if (this.#obstacle !== undefined)
-      return { available: false, reason: `the clocks of ${name} cannot be set: ${this.#obstacle}` };
-    if (fault === 'clock-wall') return { available: true };
-    return { available: false, reason: `the monotonic clock of ${name} cannot be set while it runs` };
+  capability(fault: 'clock-wall' | 'clock-monotonic', node?: string): Capability {
+    return this.#obstacles.capability(fault, node);
   }
 
   /** Call it before each start of a node. */
   async prepare(node: string, command: () => NodeCommand): Promise<void> {
-    if (this.#obstacle !== undefined || this.#clocks.has(node)) return;
+    if (this.#obstacles.of(node) !== undefined || this.#clocks.has(node)) return;
     let own: NodeCommand;
     try {
       own = command();
@@ -92,9 +94,12 @@ export class PreloadedClocks {
       // The start of the node reports this mistake.
       return;
     }
-    const restriction = RESTRICTION.exec([...own.argv, nodeOptionsOf(own.env)].join(' '))?.[0];
+    const restriction = restrictingOption(own.argv, nodeOptionsOf(own.env));
     if (restriction !== undefined) {
-      this.#obstacle ??= `${restriction} prevents ${node} from loading the runner's clock module, and ${REMEDY}`;
+      this.#obstacles.add(
+        node,
+        `${restriction} prevents ${node} from loading the runner's clock module, and ${REMEDY}`,
+      );
       return;
     }
     const folder = join(this.#access.scratch, `${node}.clock`);
@@ -111,7 +116,7 @@ export class PreloadedClocks {
    */
   variables(node: string, own: NodeCommand['env']): Record<string, string> {
     const clock = this.#clocks.get(node);
-    if (this.#obstacle !== undefined || clock === undefined) return {};
+    if (this.#obstacles.of(node) !== undefined || clock === undefined) return {};
     // Our module comes first, since another preloaded module may save a reference to `Date`.
     const options = `--require ${JSON.stringify(this.#access.shim)} ${nodeOptionsOf(own)}`;
     return { NODE_OPTIONS: options.trimEnd(), CHAOS_CLOCK_FOLDER: clock.folder };
@@ -130,8 +135,8 @@ export class PreloadedClocks {
     checkClockSetting(setting);
     const isReset = offsetMs === 0 && rate === 1;
     // Nothing was set, so there is nothing to reset.
-    if (this.#obstacle !== undefined && isReset) return;
-    const clock = this.#clock(node);
+    if (this.#obstacles.of(node) !== undefined && isReset) return;
+    const clock = this.#obstacles.usable(node, this.#clocks.get(node));
     const sinceMs = Date.now();
     const written = await this.#write(clock.folder, setting, sinceMs);
     if (this.#access.isAwake(node)) await awaitSetting(() => this.read(node), setting, sinceMs, SETTING_MS);
@@ -156,6 +161,8 @@ export class PreloadedClocks {
 
   async #verify(node: string, clock: NodeClock): Promise<void> {
     const host = this.#access.host(node);
+    if (portsOf(this.#options.system, node).length === 0)
+      await poll(() => hasLoaded(clock), { timeoutMs: PORTLESS_START_MS, intervalMs: POLL_MS });
     const look = async (): Promise<'listens' | 'ended' | undefined> => {
       if (await this.#access.listens(node)) return 'listens';
       return (await host.pids()).length === 0 ? 'ended' : undefined;
@@ -165,7 +172,8 @@ export class PreloadedClocks {
     const isLoaded = await hasLoaded(clock);
     this.wasLoaded ||= isLoaded;
     if (outcome === 'ended' && (isLoaded || this.#logNamesShim(node))) {
-      this.#obstacle = `${node} exited when it was started with the runner's clock module for Node.js, so it was started again without it, and ${REMEDY}`;
+      const obstacle = `${node} exited when it was started with the runner's clock module for Node.js, so it was started again without it, and ${REMEDY}`;
+      this.#obstacles.add(node, obstacle);
       return await this.#access.relaunch(node);
     }
     const mayBeLate = isLoaded && (await this.#access.servers(node)) === undefined;
@@ -173,9 +181,8 @@ export class PreloadedClocks {
     if ((await poll(() => this.#taken(node, clock), waiting)) !== undefined) return;
     // Do not advise installing libfaketime for a program that libfaketime cannot affect.
     const hopeless = await programObstacle(LOCAL_SHELL, clock.program, '').catch(() => undefined);
-    this.#obstacle ??=
-      hopeless ??
-      `the server of ${node} is not a Node.js program or has lost the runner's NODE_OPTIONS, and ${REMEDY}`;
+    const lost = `the server of ${node} is not a Node.js program or has lost the runner's NODE_OPTIONS`;
+    this.#obstacles.add(node, hopeless ?? `${lost}, and ${REMEDY}`);
   }
 
   #logNamesShim(node: string): boolean {
@@ -195,12 +202,6 @@ export class PreloadedClocks {
     const sequence = ++this.#sequence;
     await replaceFile(join(folder, 'setting'), shimSetting(setting, sequence, sinceMs));
     return { ...setting, sequence, sinceMs };
-  }
-
-  #clock(node: string): NodeClock {
-    const clock = this.#clocks.get(node);
-    if (clock !== undefined && this.#obstacle === undefined) return clock;
-    throw new ChaosError('fault_unsupported', `the clock of ${node} cannot be set: ${this.#obstacle}`);
   }
 }
 

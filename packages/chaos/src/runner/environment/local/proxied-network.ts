@@ -6,7 +6,7 @@ import type { LinkRules } from '../controls/network/link-rules.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
 import { knownNode } from '../known-node.ts';
-import { peerAddressOf, portsOf, tcpPortsOf } from '../node-context.ts';
+import { clientUrlOf, peerAddressOf, portsOf, tcpPortsOf } from '../node-context.ts';
 import { ProxyNetwork } from './proxy/proxy-network.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
 import type { NodeLocation } from '../system.ts';
@@ -75,7 +75,7 @@ export class ProxiedNetwork implements LocalNetwork {
 
   address(id: string): NodeAddress {
     const { ports } = this.listenAt(id);
-    const clientUrl = `http://${HOST}:${Object.values(ports)[0]}`;
+    const clientUrl = clientUrlOf(HOST, ports);
     return this.#options.system.ports === undefined ? { id, clientUrl } : { id, clientUrl, ports };
   }
 

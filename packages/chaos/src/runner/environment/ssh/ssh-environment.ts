@@ -36,7 +36,7 @@ import { PacketNetwork } from '../controls/network/packet-network.ts';
 import { settleAll } from '../controls/network/settle-all.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { setUpNode } from '../node-actions.ts';
-import { locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
+import { clientUrlOf, locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
 import { stopSettingsOf } from '../stop-settings.ts';
 import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest } from '../system.ts';
 import { findSecondNetwork, type Machine } from './second-network.ts';
@@ -125,9 +125,9 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     return this.#clocks.caveats;
   }
 
-  capability(fault: FaultClass): Capability {
+  capability(fault: FaultClass, node?: string): Capability {
     if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
-    return fault === 'kill' || fault === 'pause' ? { available: true } : this.#clocks.capability(fault);
+    return fault === 'kill' || fault === 'pause' ? { available: true } : this.#clocks.capability(fault, node);
   }
 
   async kill(node: string): Promise<void> {
@@ -189,7 +189,8 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   async listens(node: string): Promise<boolean> {
     const [first] = portsOf(this.system, node);
-    return first !== undefined && (await this.network.listens(this.node(node).id, first));
+    if (first === undefined) return (await this.fate(node)).runs;
+    return await this.network.listens(this.node(node).id, first);
   }
 
   actions(node: string): NodeActions {
@@ -313,7 +314,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     const signal = this.stopped;
     await setUpNode(this.system, this.#contextOf(node), node.actions);
     await this.restart(node.id);
-    if (node === this.#nodes.at(-1)) return;
+    if (node === this.#nodes.at(-1) || portsOf(this.system, node.id).length === 0) return;
     const hasSettled = async (): Promise<boolean> => {
       if (signal.aborted || !(await this.fate(node.id)).runs) return true;
       for (const spec of portsOf(this.system, node.id))
@@ -356,7 +357,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   #addressOf({ id, clientHost, address }: SshNode): NodeAddress {
     const { ports } = locationAt(this.system, id, clientHost);
-    return { id, clientUrl: `http://${clientHost}:${Object.values(ports)[0]}`, ports, peerHost: address };
+    return { id, clientUrl: clientUrlOf(clientHost, ports), ports, peerHost: address };
   }
 
   protected findNode(id: string): SshNode | undefined {

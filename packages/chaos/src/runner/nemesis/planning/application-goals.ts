@@ -10,6 +10,7 @@ import {
   type Application,
   type Service,
 } from '../../history/application.ts';
+import { STEP_BACK } from '../faults/clock/clock-fault.ts';
 import type { Goal } from './goals.ts';
 
 /** Long enough to outlast a driver's first attempts to reconnect, and the usual timeouts of five and ten seconds. */
@@ -88,6 +89,10 @@ export function serviceGoals(application: Application, targets: readonly string[
   const working = application.services.filter(
     (service) => !isBackend(application, service) && !isCluster(application, service),
   );
+  // Any service may be the one that makes ids or time stamps. A cluster has its own goals for clocks.
+  const clocked = application.services.filter(
+    (service) => service.isProxy !== true && !isCluster(application, service),
+  );
   const replicated = working.filter(isReplicated);
   const nodesOf = (services: readonly Service[]): Goal['on'][] =>
     services.flatMap(({ nodes }) => nodes.filter((node) => targets.includes(node))).map((node) => ({ node }));
@@ -97,6 +102,9 @@ export function serviceGoals(application: Application, targets: readonly string[
       { ...PAUSE, on, ...(service.isProxy === true && DEFERRED) },
     ]),
     { effect: 'moves-clocks', what: 'clock fault', on: 'any node' },
+    ...forEach(clocked, targets, (_, on) => [
+      { effect: 'moves-clocks', what: 'clock fault', on, presets: [STEP_BACK] },
+    ]),
     ...forEach(working, targets, (_, on) => [{ ...DEPLOYMENT, on, isInMidWork: true }]),
     ...nodesOf(working).map((on) => ({ ...KILL, on })),
     ...(replicated.length > 0 ? [ROLLING_RESTART] : []),

@@ -3,7 +3,7 @@
 import type { Leadership } from '../../environment/system.ts';
 import { isCluster, type Application } from '../../history/application.ts';
 import type { Effect } from '../../history/effects.ts';
-import { CLOCK_JUMP_MS } from '../faults/clock/clock-fault.ts';
+import { CLOCK_JUMP_MS, STEP_BACK } from '../faults/clock/clock-fault.ts';
 import { LONG_LAG_WRITES } from '../faults/sequences/thorough-sequences.ts';
 import type { PlanContext } from '../interface/fault.ts';
 import { dependencyGoals, serviceGoals } from './application-goals.ts';
@@ -115,6 +115,7 @@ function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, sta
     ...first(
       { effect: 'moves-clocks', what: 'clock fault', ...once, presets: jumps },
       { effect: 'interrupts-recovery', what: 'quick sequence', on: 'any node' },
+      { effect: 'moves-clocks', what: 'clock fault', ...once, presets: [STEP_BACK] },
     ),
     ...each.flatMap((on) => [
       { ...kill, on, isRepetition: true },

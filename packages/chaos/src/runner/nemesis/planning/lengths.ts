@@ -24,7 +24,12 @@ export const PACED_MS = {
   gap: 300,
   nesting: { before: 600, after: 200 },
 } as const;
-const FIND_MORE_WITH_TIME: readonly Effect[] = ['pauses', 'degrades-links', 'resets-connections'];
+const FIND_MORE_WITH_TIME: readonly Effect[] = [
+  'pauses',
+  'degrades-links',
+  'resets-connections',
+  'moves-clocks',
+];
 /** Each length varies by up to this share, so that faults do not synchronize with the timers of the system. */
 const JITTER = 0.25;
 

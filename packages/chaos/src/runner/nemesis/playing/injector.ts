@@ -5,6 +5,7 @@ import { EnvironmentWrapper } from '../../environment/environment-wrapper.ts';
 import type { Environment } from '../../environment/environment.ts';
 import type { Effect } from '../../history/effects.ts';
 import type { FaultRecord, NoteRecord } from '../../history/event.ts';
+import { clockFindings } from '../faults/clock/clock-coverage.ts';
 import { Cuts } from '../faults/network/cuts.ts';
 import { callFault, findUnsupported } from '../interface/call-fault.ts';
 import type { FaultToPlay } from '../interface/fault-plan.ts';
@@ -227,11 +228,12 @@ export class Injector {
     await undo().catch((cause: Error) => (cause === this.#hang ? Promise.reject(cause) : undo()));
     this.#active.delete(head.id);
     const undoMs = Math.round(performance.now() - begin);
+    const setsClocks = fault.facilities?.includes('clock') === true;
     const record = {
       ...head,
       effects: active.effects,
       ...seen,
-      findings: seen.findings ?? {},
+      findings: { ...seen.findings, ...(setsClocks && clockFindings(context.environment)) },
       measured: { ...seen.measured, ...seen.findings, ...held, injectMs, undoMs },
     };
     this.ended.push(record);

@@ -1,5 +1,6 @@
 import type { CheckerResult } from '../../checkers/checker.ts';
 import type { RunStart } from '../../history/run-notes.ts';
+import { describeUntestedClocks } from '../../nemesis/faults/clock/clock-coverage.ts';
 import { isPartition } from '../../nemesis/faults/network/partition-evidence.ts';
 import { describeUnmet } from '../../nemesis/planning/unmet-goals.ts';
 import type { RunView } from '../../view/run-view.ts';
@@ -54,7 +55,7 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     const packets = installed.flatMap(({ measured }) => measured?.['packets'] ?? []);
     if (packets.length > 0 && packets.every((count) => count === 0))
       exposure.notExercised.push('no degraded link carried a message');
-    exposure.notExercised.push(...describeUnmet(view));
+    exposure.notExercised.push(...describeUnmet(view), ...describeUntestedClocks(installed));
     for (const { kind, description } of view.notes)
       if (kind === 'unseen-work') exposure.notExercised.push(description);
   }

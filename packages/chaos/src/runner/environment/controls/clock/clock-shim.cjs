@@ -256,16 +256,19 @@ function installWall(clocks) {
   const { createContext } = vm;
   const { runInContext } = vm.Script.prototype;
   const entered = new WeakSet();
-  const replace = (realm, given = {}) => {
+  const replace = (realm, given = {}, read = (name) => realm[name]) => {
     for (const [name, replaceOne] of Object.entries(WALL_CLOCKS))
-      if (!(name in given) && realm[name] !== undefined) replaceOne(realm, clocks);
+      if (!(name in given) && read(name) !== undefined) replaceOne(realm, clocks);
   };
   const enter = (context) => {
     // A context that is a Proxy is left alone, because it controls its own globals and its traps may throw.
     if (entered.has(context) || isProxy(context)) return context;
-    const realm = runInContext.call(new vm.Script('this'), context);
+    const inside = (code) => runInContext.call(new vm.Script(code), context);
+    const realm = inside('this');
     entered.add(context);
-    replace(realm, realm === context ? {} : context);
+    // V8 creates `Temporal` on first use, in the realm of the code that uses it. If the first use came from here, the
+    // context would get the host's `Temporal`, whose clock already has the offset.
+    replace(realm, realm === context ? {} : context, (name) => inside(`this.${name}`));
     return context;
   };
   replace(globalThis);

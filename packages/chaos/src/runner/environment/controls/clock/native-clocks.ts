@@ -9,9 +9,11 @@ import type {
   ClockSetting,
   EnvironmentOptions,
 } from '../../environment.ts';
+import { portsOf } from '../../node-context.ts';
 import { LOCAL_SHELL, runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
 import { checkClockSetting, CLOCK_WITHHELD } from './clock-control.ts';
+import { ClockObstacles } from './clock-obstacles.ts';
 import { FaketimeFile } from './faketime-file.ts';
 import { needsCopy, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
 import {
@@ -52,6 +54,10 @@ interface NodeClock {
 const FIND_LIBRARY = `for file in ${LIBFAKETIME_PATTERNS}; do [ -r "$file" ] && printf %s "$file" && break; done; true`;
 /** The default time for a node's start. A node that does not listen by then is assumed to hang in libfaketime. */
 export const START_MS = 15_000;
+const NOT_ASKED_FOR =
+  'libfaketime is loaded only for the default faults, or if a clock fault is asked for by name';
+/** A node without ports gives no sign that it has started, so it gets this long to load what sets its clock. */
+export const PORTLESS_START_MS = 3000;
 const POLL_MS = 100;
 /** A node counts as deadlocked once two checks in a row, this far apart, suggest it. */
 const DEADLOCK_CHECK_MS = 2000;
@@ -73,7 +79,7 @@ export class NativeClocks {
   readonly #options: EnvironmentOptions;
   readonly #access: ClockAccess;
   readonly #clocks = new Map<string, NodeClock>();
-  #obstacle: string | undefined;
+  readonly #obstacles: ClockObstacles;
   /**
    * Set once a node has needed the library's copy for Python. Nodes that are added later are assumed to need it too.
    */
@@ -82,29 +88,23 @@ export class NativeClocks {
   constructor(options: EnvironmentOptions, access: ClockAccess) {
     this.#options = options;
     this.#access = access;
-    if (options.withheld?.includes('clock') === true) this.#obstacle = CLOCK_WITHHELD;
-    else if (options.facilities?.includes('clock') !== true)
-      this.#obstacle =
-        'libfaketime is loaded only for the default faults, or if a clock fault is asked for by name';
+    const unasked = options.facilities?.includes('clock') === true ? undefined : NOT_ASKED_FOR;
+    const isWithheld = options.withheld?.includes('clock') === true;
+    this.#obstacles = new ClockObstacles(options, isWithheld ? CLOCK_WITHHELD : unasked);
   }
 
   get wasLoaded(): boolean {
     return this.#clocks.size > 0;
   }
 
-  capability(fault: 'clock-wall' | 'clock-monotonic'): Capability {
-    const { name } = this.#options.system;
-    if (this.#obstacle !== undefined)
-      return { available: false, reason: `the clocks of ${name} cannot be set: ${this.#obstacle}` };
-    if (fault === 'clock-wall') return { available: true };
-    return { available: false, reason: `the monotonic clock of ${name} cannot be set while it runs` };
+  capability(fault: 'clock-wall' | 'clock-monotonic', node?: string): Capability {
+    return this.#obstacles.capability(fault, node);
   }
 
   /** Call it before each start of a node. A failure becomes the reason why clock faults are skipped. */
   async prepare(node: string, command: () => NodeCommand): Promise<void> {
-    if (this.#obstacle !== undefined || this.#clocks.has(node)) return;
-    const obstacle = await this.#prepare(node, command).catch(messageOf);
-    this.#obstacle ??= obstacle;
+    if (this.#obstacles.of(node) !== undefined || this.#clocks.has(node)) return;
+    this.#obstacles.add(node, await this.#prepare(node, command).catch(messageOf));
   }
 
   /**
@@ -113,7 +113,7 @@ export class NativeClocks {
    */
   wrap(node: string, argv: readonly string[]): readonly string[] {
     const clock = this.#clocks.get(node);
-    if (this.#obstacle !== undefined || clock === undefined) return argv;
+    if (this.#obstacles.of(node) !== undefined || clock === undefined) return argv;
     return clock.file.track(['/usr/bin/env', ...clock.variables(clock.library), ...argv]);
   }
 
@@ -126,13 +126,12 @@ export class NativeClocks {
       if (failure === undefined && (await this.#switchToCopy(node, clock)))
         failure = await this.#startFailure(node);
       if (failure === undefined) {
-        const obstacle = await processObstacle(this.#access.host(node));
-        this.#obstacle ??= obstacle;
+        this.#obstacles.add(node, await processObstacle(this.#access.host(node)));
         clock.caveat = await runtimeCaveat(this.#access.host(node));
         return;
       }
       const obstacle = `${node} ${failure} with libfaketime, and was started again without it`;
-      this.#obstacle ??= obstacle;
+      this.#obstacles.add(node, obstacle);
       this.caveats = [
         { text: `${obstacle}, so clock faults are untested`, doubts: 'nothing', without: 'clock' },
       ];
@@ -147,8 +146,8 @@ export class NativeClocks {
     const { offsetMs, rate } = setting;
     const since = performance.now();
     // Nothing was set, so there is nothing to reset.
-    if (this.#obstacle !== undefined && offsetMs === 0 && rate === 1) return;
-    const clock = this.#clock(node);
+    if (this.#obstacles.of(node) !== undefined && offsetMs === 0 && rate === 1) return;
+    const clock = this.#obstacles.usable(node, this.#clocks.get(node));
     clock.drift?.abort();
     clock.rate = rate;
     await clock.file.write(offsetMs);
@@ -226,6 +225,7 @@ export class NativeClocks {
   /** Resolves with undefined once the node listens. */
   async #startFailure(node: string): Promise<'did not start' | 'deadlocked' | undefined> {
     const host = this.#access.host(node);
+    if (portsOf(this.#options.system, node).length === 0) await delay(PORTLESS_START_MS);
     let last = { at: performance.now(), isSuspect: false };
     const look = async (): Promise<'listens' | 'did not start' | 'deadlocked' | undefined> => {
       if (await this.#access.listens(node)) return 'listens';
@@ -239,12 +239,6 @@ export class NativeClocks {
     const timeoutMs = this.#options.startTimeoutMs ?? START_MS;
     const outcome = (await poll(look, { timeoutMs, intervalMs: POLL_MS })) ?? 'did not start';
     return outcome === 'listens' ? undefined : outcome;
-  }
-
-  #clock(node: string): NodeClock {
-    const clock = this.#clocks.get(node);
-    if (clock !== undefined && this.#obstacle === undefined) return clock;
-    throw new ChaosError('fault_unsupported', `the clock of ${node} cannot be set: ${this.#obstacle}`);
   }
 }
 

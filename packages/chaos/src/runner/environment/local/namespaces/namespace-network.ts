@@ -8,7 +8,7 @@ import { findListeners, hasSockets, type SocketRow } from '../socket-table.ts';
 import type { LinkRules } from '../../controls/network/link-rules.ts';
 import { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
-import { locationAt, portsOf, tcpPortsOf } from '../../node-context.ts';
+import { clientUrlOf, locationAt, portsOf, tcpPortsOf } from '../../node-context.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../../shell.ts';
 import type { NodeLocation, Requirement } from '../../system.ts';
 import { NamespaceHolder } from './namespace-holder.ts';
@@ -111,7 +111,7 @@ export class NamespaceNetwork implements LocalNetwork {
 
   address(id: string): NodeAddress {
     const { hostPorts: ports, location } = this.#node(id);
-    const clientUrl = `http://127.0.0.1:${Object.values(ports)[0]}`;
+    const clientUrl = clientUrlOf('127.0.0.1', ports);
     return { id, clientUrl, peerHost: location.host, ...(this.#options.system.ports && { ports }) };
   }
 

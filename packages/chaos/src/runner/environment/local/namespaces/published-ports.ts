@@ -56,7 +56,7 @@ export class PublishedPorts {
   }
 
   updateSoon(): void {
-    if (!this.#isRunning || this.#isScheduled) return;
+    if (!this.#isRunning || this.#isScheduled || this.#forwardings.length === 0) return;
     this.#isScheduled = true;
     setTimeout(() => {
       this.#isScheduled = false;

@@ -4,6 +4,8 @@ import type { ClockReading, ClockSetting, Environment } from '../../../environme
 import type { Fault, FaultState, TargetPlan } from '../../interface/fault.ts';
 import { indeterminate, type Evidence, type Measured } from '../../interface/injection.ts';
 import { lacking } from '../../interface/lacking.ts';
+import { targetsOf } from '../../interface/nodes.ts';
+import { chooseClock, clockTargetsOf, whyClockIsFixed } from './clock-coverage.ts';
 
 export interface ClockPlan extends TargetPlan {
   readonly setting: ClockSetting;
@@ -22,6 +24,12 @@ export interface ClockState extends FaultState {
 /** Longer than the usual leases and timeouts. */
 export const CLOCK_JUMP_MS = 120_000;
 
+/**
+ * A long jump lands at a time that the node has never seen. After this short step, the node lives through the same
+ * seconds again, and so repeats any id or time stamp that it derives from them. The fault must last as long as the step.
+ */
+export const STEP_BACK = { clocks: 'wall', offsetMs: -2000 } as const;
+
 /** A reading may be slow or fail on a busy computer. */
 const ATTEMPTS = 3;
 /** How far a clock may be from its setting, besides the uncertainty of the readings. */
@@ -38,7 +46,7 @@ export const CLOCK_FAULT = {
   occupies: ['clock'],
   facilities: ['clock'],
   unsupported: async (environment) =>
-    lacking(environment, 'clock-wall') ?? (await whyUnreadable(environment)),
+    lacking(environment, 'clock-wall') ?? whyNoTarget(environment) ?? (await whyUnreadable(environment)),
   adapt: (plan, environment): ClockPlan =>
     environment.system.clocks === 'wall-and-monotonic' &&
     lacking(environment, 'clock-monotonic') === undefined
@@ -47,7 +55,7 @@ export const CLOCK_FAULT = {
   prepare: async ({ target, setting }, context): Promise<ClockState> => {
     const reason = setting.clocks === 'wall' ? undefined : lacking(context.environment, 'clock-monotonic');
     if (reason !== undefined) throw new ChaosError('fault_unsupported', reason);
-    const { node, note } = await context.choose(target);
+    const { node, note } = await chooseClock(target, context);
     return { node, nodes: [node], description: `${describe(node, setting)}${note}`, setting };
   },
   start: async (state, context) => {
@@ -71,13 +79,19 @@ export const CLOCK_FAULT = {
   },
 } satisfies Omit<Fault<ClockPlan, ClockState>, 'name' | 'plan'>;
 
+/** The only clocks that can be set may be those of nodes that faults must spare. */
+function whyNoTarget(environment: Environment): string | undefined {
+  const reasons = targetsOf(environment).map((node) => whyClockIsFixed(environment, node));
+  return reasons.includes(undefined) ? undefined : reasons[0];
+}
+
 /**
  * Returns the reason why the nodes' clocks cannot be read, if there is one. Without such a reading, a clock fault
  * cannot be confirmed.
  */
 async function whyUnreadable(environment: Environment): Promise<string | undefined> {
   for (const reading of await Promise.allSettled(
-    environment.nodes.map(({ id }) => environment.readClock(id)),
+    clockTargetsOf(environment).map((node) => environment.readClock(node)),
   )) {
     const cause: unknown = reading.status === 'rejected' ? reading.reason : undefined;
     if (cause instanceof ChaosError && cause.code === 'fault_unsupported') return cause.message;

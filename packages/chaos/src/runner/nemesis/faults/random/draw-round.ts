@@ -64,7 +64,8 @@ export const CRASH_POINTS = [
 export function drawRound(scope: RoundScope, context: PlanContext): RoundPlan {
   const { random } = context;
   const { node, reach } = random.pick(scope.groups);
-  const kinds = drawKinds(scope, reach, random);
+  const possible = scope.kinds.filter((kind) => kind !== 'clock' || !scope.withFixedClocks.includes(node));
+  const kinds = drawKinds(possible, reach, random);
   // Power losses are drawn like any other kind of strike: a round either includes them or has none at all.
   const within = { ...scope, losesPower: scope.losesPower && random.chance(1 / 2) };
   return {
@@ -78,7 +79,7 @@ export function drawRound(scope: RoundScope, context: PlanContext): RoundPlan {
  * Draws a random subset of the kinds for a round. Leaving some kinds out finds more bugs, because one fault may undo
  * the state that another has built up (Groce et al., "Swarm Testing", 2012).
  */
-function drawKinds({ kinds }: RoundScope, reach: RoundGroup['reach'], random: Random): StrikeKind[] {
+function drawKinds(kinds: readonly StrikeKind[], reach: RoundGroup['reach'], random: Random): StrikeKind[] {
   const isStrong = (kind: StrikeKind): boolean => kind !== 'delay' && kind !== 'clock';
   for (;;) {
     const drawn = kinds.filter(() => random.chance(1 / 2));

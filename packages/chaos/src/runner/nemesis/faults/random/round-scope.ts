@@ -6,6 +6,7 @@ import { isCluster, serviceOf, type Application } from '../../../history/applica
 import { reachesMajority, type Effect } from '../../../history/effects.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { peersOf, targetsOf } from '../../interface/nodes.ts';
+import { whyClockIsFixed } from '../clock/clock-coverage.ts';
 import type { Shape, StrikeKind } from './draw-round.ts';
 
 /** The nodes of one role, identified by one of these nodes. */
@@ -22,6 +23,8 @@ export interface RoundScope {
   readonly shares: readonly ('majority' | 'all')[];
   readonly losesPower: boolean;
   readonly groups: readonly RoundGroup[];
+  /** The nodes in whose role a clock cannot be set. Their rounds have no clock jumps. */
+  readonly withFixedClocks: readonly string[];
 }
 
 export interface ScopeFacts {
@@ -36,7 +39,7 @@ export interface ScopeFacts {
 
 /** Undefined if a round would have nothing to do. */
 export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
-  const { allowed, fitting, keepsMajority } = facts;
+  const { environment, allowed, fitting, keepsMajority } = facts;
   const fits = (...names: string[]): boolean => fitting.some(({ name }) => names.includes(name));
   // Overlapping strikes soon disable a majority of the nodes. This is allowed only if the run has another fault that
   // also disables a majority.
@@ -61,7 +64,12 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
     clock: fits('clock-jump'),
   };
   const kinds = (Object.keys(has) as StrikeKind[]).filter((kind) => has[kind]);
-  const groups = groupsOf(facts, mayLoseMajority);
+  const withFixedClocks = targetsOf(environment).filter((node) =>
+    peersOf(environment, node).some((peer) => whyClockIsFixed(environment, peer) !== undefined),
+  );
+  const groups = groupsOf(facts, mayLoseMajority).filter(
+    ({ node }) => !withFixedClocks.includes(node) || kinds.some((kind) => kind !== 'clock'),
+  );
   if (kinds.length === 0 || groups.length === 0) return undefined;
   const isOneWay = fits('partition-one-way');
   return {
@@ -74,6 +82,7 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
     shares,
     losesPower: fits('power-loss-all'),
     groups,
+    withFixedClocks,
   };
 }
 

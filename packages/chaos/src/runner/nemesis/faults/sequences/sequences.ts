@@ -1,9 +1,11 @@
 // Many bugs in consensus and in recovery appear only if a second fault strikes while the system is recovering from the
 // first. The sequences in this file create such situations.
+import { hasStatus } from '../../../environment/ask-status.ts';
 import type { CrashPoint } from '../../../environment/controls/disk/disks.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { lacking } from '../../interface/lacking.ts';
+import { whyClockIsFixed } from '../clock/clock-coverage.ts';
 import { CLOCK_FAULT } from '../clock/clock-fault.ts';
 import { POWER_CUT } from '../disk/power-cut.ts';
 import { latency } from '../network/latency.ts';
@@ -253,7 +255,12 @@ export const sequenceClock: Fault = sequenceFault({
   unsupported: async (environment) =>
     (environment.system.leadership ?? 'elected') !== 'elected'
       ? `${environment.system.name} elects no leader that the runner knows of`
-      : (lacking(environment, 'partition') ?? (await CLOCK_FAULT.unsupported(environment))),
+      : (lacking(environment, 'partition') ??
+        (await CLOCK_FAULT.unsupported(environment)) ??
+        // Any node that has a status may become the leader.
+        environment.nodes
+          .filter((node) => hasStatus(environment.system, node))
+          .flatMap(({ id }) => whyClockIsFixed(environment, id) ?? [])[0]),
   async play(steps, rounds) {
     let offsetMs = 0;
     for (const { delayMs } of rounds) {

@@ -3,6 +3,7 @@ import { ChaosError } from '../../../../errors.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { lacking } from '../../interface/lacking.ts';
+import { clockTargetsOf } from '../clock/clock-coverage.ts';
 import { CLOCK_FAULT, CLOCK_JUMP_MS } from '../clock/clock-fault.ts';
 import { disksOf } from '../disk/disks-of.ts';
 import { restartIfExited } from '../disk/node-state.ts';
@@ -202,6 +203,7 @@ export const sequenceClockRestarts: Fault = sequenceFault({
     for (const { draw } of rounds) {
       const offsetMs = count % 2 === 0 ? -CLOCK_JUMP_MS : CLOCK_JUMP_MS;
       for (const node of [...(count++ % 4 < 2 ? [] : steps.followers(draw)), steps.leader]) {
+        if (!clockTargetsOf(steps.context.environment).includes(node)) continue;
         await steps.setClock(node, offsetMs);
         await steps.restart(node);
         await assertSkewed(steps, node, offsetMs);
