@@ -168,8 +168,8 @@ export interface Topology {
 }
 
 /**
- * @internal Writes that went missing between `since` and `until`, and were not seen again. Both times are in
- * nanoseconds since the start of the run.
+ * @internal Writes that were missing by `until`, and were not seen again. `since` is when their key was first used. Both
+ * times are in nanoseconds since the start of the run.
  */
 export interface MissingData {
   readonly key: string;

@@ -44,6 +44,20 @@ it('a lost write is not blamed on a fault that had ended before the write began'
   ]);
 });
 
+it('a read that still returned the data does not clear an earlier fault, since a cache may have answered it', () => {
+  const { view, at } = recordedView({ reads: ['read'] });
+  const read = (id: string, second: number): number => {
+    at(second).startFault(faultOf({ id }));
+    at(second + 1).stopFault(faultOf({ id }));
+    const { index } = at(second + 2).invoke(0, { f: 'read', key: '', value: null });
+    at(second + 3).complete(0, { type: 'ok' });
+    return index;
+  };
+  const violation = { sentence: '', operations: [read('kill', 1), read('pause', 5)] };
+  const location = locateViolations(at(9).events, [violation], view).get(violation);
+  expect(location?.suspects.map(({ id }) => id)).toEqual(['kill', 'pause']);
+});
+
 it.each([
   [0, 1],
   [3, 0],

@@ -59,10 +59,10 @@ export function locateViolations(
       locations.set(violation, { ...narrowed, time, node: last.node });
       continue;
     }
-    // A violation that consists of a single wrong answer may be due to any earlier fault.
-    const isAlone = all.length === 1 && !view.isWrite(last.invocation);
+    // Reads show when the data was seen to be wrong, and not since when. Without a write, any earlier fault is a suspect.
+    const hasWrite = all.some(({ invocation }) => view.isWrite(invocation));
     const first = events.get(at) ?? all.reduce((a, b) => (b.invocation.time < a.invocation.time ? b : a));
-    const since = isAlone ? 0 : first.invocation.time;
+    const since = hasWrite || (all.length > 1 && events.has(at)) ? first.invocation.time : 0;
     const before = injected.filter((fault) => hasBegun(fault, last.time) && (fault.to ?? Infinity) >= since);
     // A final read does not tell when the data went wrong.
     const isUndated = all.every(isFinal) && !events.has(at);
@@ -83,17 +83,15 @@ function findAbsence(
 }
 
 /**
- * The faults between the last read that returned a write and the first read that lacked it. Undefined if no fault lies
- * between these reads.
+ * The faults between a write and the first read that lacked it, or undefined if there are none. A read that still
+ * returned the write clears no earlier fault, because a cache or another replica may have hidden the loss.
  */
 function narrowDown(
   absence: MissingData,
   write: Answer | undefined,
   injected: Windows,
 ): Omit<Location, 'time' | 'node'> | undefined {
-  // A read says nothing about a write that was acknowledged only after the read had begun.
-  const isNewer = absence.writes !== undefined && write !== undefined && write.time > absence.since;
-  const since = isNewer ? write.invocation.time : absence.since;
+  const since = absence.writes !== undefined && write !== undefined ? write.invocation.time : absence.since;
   const faults = injected.filter(
     (fault) => hasBegun(fault, absence.until) && (fault.to ?? Infinity) >= since,
   );

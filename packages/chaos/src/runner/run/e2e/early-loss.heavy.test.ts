@@ -69,7 +69,7 @@ it.each(['set', 'counter'] as const)(
     });
     expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
     expect(results.faults.windows).toHaveLength(3);
-    expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
+    expect(results.faultsBeforeViolation).toEqual(results.faults.windows.map(({ id }) => id));
     expect(experiment.stoppedAtSeconds).toBeLessThan(60);
     expect((await judgeHistory(history)).reasons).toEqual(results.reasons);
   },
@@ -91,11 +91,34 @@ it.each(['log', 'list-append'] as const)(
   },
 );
 
-it('a run that continues after a loss still names the fault that lost the write', async () => {
+it('a loss is put down to the faults between the write and the first read that lacked it', async () => {
   const { results } = await runKills(losingOne('set'), {}, false);
   expect(results.faults.windows.length).toBeGreaterThan(6);
-  expect(results.faultsBeforeViolation).toEqual([results.faults.windows[2]?.id]);
+  expect(results.faultsBeforeViolation).toEqual(results.faults.windows.slice(0, 3).map(({ id }) => id));
 });
+
+it.each(['set', 'list-append', 'register'] as const)(
+  'the reads of %s do not hide a loss in a store that they repair',
+  async (workload) => {
+    const store = new MemoryStore(workload);
+    const usedAt = new Map<Json, number>();
+    let kills = 0;
+    const answer = (operation: Operation): Outcome => {
+      const { f, key = '', value } = operation;
+      for (const one of f === 'txn' ? (value as Json[][]).map(([, at = null]) => at) : [key])
+        usedAt.set(one, kills);
+      return store.apply(operation);
+    };
+    // Each kill empties one of the copies of a key, and any use of the key restores all of them.
+    const onKill = (count: number): void => {
+      kills = count;
+      for (const [key, at] of usedAt)
+        if (kills - at >= 6) for (const data of [store.lists, store.cells]) data.delete(key);
+    };
+    const { results } = await runKills({ answer, onKill }, { workload, ratePerSecond: 50 }, false);
+    expect(results.verdict).toBe('invalid');
+  },
+);
 
 it('a run resumes its faults once a missing write has appeared', async () => {
   const { results } = await runKills(losingOne('set', 17_000), {});
@@ -154,8 +177,8 @@ it('a long run reads each key only a bounded number of times', async () => {
   );
   expect(results.verdict).toBe('valid');
   expect(store.lists.size).toBeGreaterThan(200);
-  expect(countRechecks(history)).toBeGreaterThan(store.lists.size / 2);
-  expect(countRechecks(history)).toBeLessThan(store.lists.size + 25 * results.faults.windows.length);
+  expect(countRechecks(history)).toBeGreaterThan(store.lists.size / 4);
+  expect(countRechecks(history)).toBeLessThan(store.lists.size / 2 + 25 * results.faults.windows.length);
 });
 
 it('a store without multi-key transactions passes if the test sets `maxSteps: 1`', async () => {

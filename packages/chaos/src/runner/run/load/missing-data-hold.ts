@@ -31,6 +31,10 @@ export class MissingDataHold {
     return !this.#isGivenUp && this.#rechecks.hasSuspect;
   }
 
+  describe(): string {
+    return this.#rechecks.describeHold();
+  }
+
   async wait(run: LiveRun): Promise<void> {
     // A node that is still starting may have the only copy.
     this.#isGivenUp = !(await awaitService({ run, environment: this.#environment }, run.recoveryMs));

@@ -11,8 +11,6 @@ const ANY_WRITE = -1;
 export interface Absence {
   /** The key as a violation names it. */
   readonly label: string;
-  /** The start time of the last read that did not lack the write. */
-  readonly since: number;
   /**
    * `firstAt` is the end time of the first read that lacked the write. `lastAt` is the start time of the latest such
    * read.
@@ -31,7 +29,6 @@ export class MissingWrites {
    * first.
    */
   readonly #absences = new Map<string, Map<number, Absence>>();
-  readonly #lastReadAt = new Map<string, number>();
   /** The longest time for which a write was missing before it appeared. */
   #lagNs = 0;
 
@@ -44,9 +41,8 @@ export class MissingWrites {
     for (const key of keys) {
       const known = this.#absences.get(key);
       const absences = new Map<number, Absence>();
-      const since = this.#lastReadAt.get(key) ?? 0;
       for (const { label, write = ANY_WRITE } of lacks.filter((lack) => lack.key === key)) {
-        const absence = known?.get(write) ?? { label, since, firstAt: read.endTime, lastAt: read.time };
+        const absence = known?.get(write) ?? { label, firstAt: read.endTime, lastAt: read.time };
         absence.lastAt = read.time;
         absences.set(write, absence);
       }
@@ -54,7 +50,6 @@ export class MissingWrites {
         // If only one read lacked the write, that read may have begun before the write was acknowledged.
         if (!absences.has(write) && lastAt >= firstAt)
           this.#lagNs = Math.max(this.#lagNs, read.time - firstAt);
-      this.#lastReadAt.set(key, read.time);
       if (absences.size === 0) this.#absences.delete(key);
       else this.#absences.set(key, absences);
     }
@@ -78,10 +73,11 @@ export class MissingWrites {
    * Describes when each write went missing. If the system has delivered other writes late, the period is extended,
    * because a write may have been merely delayed at first and lost only later.
    */
-  describe(): MissingData[] {
-    return [...this.#absences.values()].flatMap((absences) => {
+  describe(firstUseOf: (key: string) => number): MissingData[] {
+    return [...this.#absences].flatMap(([key, absences]) => {
+      const since = firstUseOf(key);
       const groups = new Map<number, MissingData & { writes?: number[] }>();
-      for (const [write, { label, since, firstAt }] of absences) {
+      for (const [write, { label, firstAt }] of absences) {
         const group = groups.get(firstAt) ?? { key: label, since, until: firstAt + this.#lagNs };
         groups.set(firstAt, group);
         if (write !== ANY_WRITE) (group.writes ??= []).push(write);

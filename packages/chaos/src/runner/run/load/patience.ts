@@ -14,6 +14,11 @@ export class Patience {
     return this.#nowMs() >= this.endsAt;
   }
 
+  /** Says how much longer the wait may last, for the status line. */
+  describe(): string {
+    return `${Math.max(0, Math.ceil((this.endsAt - this.#nowMs()) / 1000))} s left without progress`;
+  }
+
   observe(count: number): void {
     if (count >= this.#lowest) return;
     this.#lowest = count;

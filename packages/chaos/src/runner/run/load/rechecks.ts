@@ -1,7 +1,10 @@
 // Some workloads keep data that only their final reads would look at again, so a loss would become visible long after
 // its cause. Between two faults, the clients therefore read such keys again. These _rechecks_ never decide a verdict,
-// since a read may be stale. The final reads prove a loss, and the rechecks only show when it happened. In a run that
-// stops at the first violation, a write that stays missing also ends the faults, so that the final reads come at once.
+// since a read may be stale. The final reads prove a loss, and the rechecks only show when it became visible. In a run
+// that stops at the first violation, a write that stays missing also ends the faults, so that the final reads come at
+// once.
+//
+// A read may repair what it looks for, as in a store with read repair. Every second key is therefore never rechecked.
 import { strict as assert } from 'node:assert';
 
 import { pauseFor } from '../../../util/pause-for.ts';
@@ -56,7 +59,9 @@ export class Rechecks {
   readonly #convergenceMs: number;
   readonly #check: ConvergenceCheck<unknown>;
   readonly #missing = new MissingWrites();
-  /** All keys, beginning with the key whose last recheck is the oldest. */
+  /** When each key was first used, or undefined for a key that is left to the final reads. */
+  readonly #firstUses = new Map<string, number | undefined>();
+  /** The keys that are rechecked, beginning with the key whose last recheck is the oldest. */
   readonly #keys = new Set<string>();
   readonly #used = new Set<string>();
   /** The keys that are yet to be read, each with the number of its attempts. */
@@ -68,6 +73,7 @@ export class Rechecks {
   #endedFaults = 0;
   /** The key that all processes read while the next fault is being delayed. */
   #held: string | undefined;
+  #patience: Patience | undefined;
 
   private constructor(reads: KeyReads, convergenceMs: number, parts: RecheckParts) {
     this.#parts = parts;
@@ -88,6 +94,12 @@ export class Rechecks {
       !hasOwnGenerator(workload);
     const reads = isBuiltIn ? (final as Partial<SettlingReads> | undefined)?.rechecks : undefined;
     return reads && new Rechecks(reads, convergenceMs, parts);
+  }
+
+  /** Says how far the delay for a missing write has come. */
+  describeHold(): string {
+    if (this.#held === undefined || this.#patience === undefined) return 'the system is still recovering';
+    return `${this.#missing.of(this.#held).length} missing, ${this.#patience.describe()}`;
   }
 
   get hasSuspect(): boolean {
@@ -137,7 +149,7 @@ export class Rechecks {
     if (key === undefined) return;
     assert(this.#held === undefined, 'the faults are held already');
     const begin = recorder.now();
-    const patience = new Patience(this.#convergenceMs + extraMs, nowMs);
+    const patience = (this.#patience = new Patience(this.#convergenceMs + extraMs, nowMs));
     // A write that one read has returned is no longer awaited, even if the next read lacks it again.
     const awaited = (): Absence[] => this.#missing.of(key).filter(({ firstAt }) => firstAt <= begin);
     const isDecided = (): boolean => {
@@ -159,9 +171,9 @@ export class Rechecks {
     this.suspicion = `the faults ended early, because every read of the key ${label} lacked a write for ${waited}, although no fault was active; if the system needs that long, raise the workload's convergenceMs`;
   }
 
-  /** Notes in the history when the writes that are still missing disappeared. */
+  /** Notes in the history when the writes that are still missing were first missed. */
   noteMissing(): void {
-    const missing = this.#missing.describe();
+    const missing = this.#missing.describe((key) => this.#firstUses.get(key) ?? 0);
     if (missing.length === 0) return;
     const description = 'reads between the faults lacked writes that were acknowledged or seen';
     this.#parts.recorder.note({ kind: 'missing-data', description, missing });
@@ -170,6 +182,9 @@ export class Rechecks {
   #observeOwn(operation: CompletedOperation): void {
     this.#check.replay(operation);
     for (const key of this.#check.keysOf(operation)) {
+      const firstUses = this.#firstUses;
+      if (!firstUses.has(key)) firstUses.set(key, firstUses.size % 2 === 0 ? operation.time : undefined);
+      if (firstUses.get(key) === undefined) continue;
       this.#keys.add(key);
       this.#used.add(key);
     }

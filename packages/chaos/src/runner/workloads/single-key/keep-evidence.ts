@@ -1,5 +1,6 @@
 // The keys of `kv` and `register` are overwritten so often that a lost write is usually gone before anybody reads it. So a
-// share of the operations goes to further keys, on which a loss stays visible.
+// share of the operations goes to further keys, on which a loss stays visible. A read may repair what it looks for, so
+// every second one of these keys is left to the final reads.
 import type { GeneratorContext, OperationSource } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Operation } from '../../history/operation.ts';
@@ -12,17 +13,17 @@ const READ_SHARE = 0.4;
 const RECENT_KEYS = 20;
 const APPENDS_PER_KEY = 20;
 /**
- * Once there are this many registers, a register that has just been read is written again instead of a new one, so that
- * the number of final reads stops growing.
+ * Once this many registers may be read, one that has just been read is written again instead of a new one, so that
+ * the number of final reads stops growing. As many registers again are left to the final reads.
  */
-const MAX_REGISTERS = 300;
+const MAX_REGISTERS = 150;
 /** The share of all operations of `kv` that go to the ring of deleted keys. */
 const RING_SHARE = 0.1;
 const RING_READ_SHARE = 0.7;
 const RING_KEYS = 40;
 
 interface Writer {
-  /** `fresh` gives a key that was never used. */
+  /** `fresh` gives a key that was never used. `used` lists the keys that may be read. */
   next(fresh: () => string, used: readonly string[], context: GeneratorContext): Operation;
   observe(operation: CompletedOperation): void;
 }
@@ -98,7 +99,12 @@ export function keepEvidence(
 ): OperationSource {
   const [prefix, read, writer] = name === 'kv' ? ['k', 'get', appender()] : ['r', 'read', onceWriter()];
   const used: string[] = [];
-  const fresh = (): string => used[used.push(`${prefix}${slot}.${used.length}`) - 1] as string;
+  let count = 0;
+  const fresh = (): string => {
+    const key = `${prefix}${slot}.${count}`;
+    if (count++ % 2 === 0) used.push(key);
+    return key;
+  };
   const ring = name === 'kv' ? deleter(`${prefix}${slot + 1}`) : undefined;
   return {
     next(context) {
