@@ -11,10 +11,10 @@ import { OperationCheck } from './operation-check.ts';
 /**
  * What the final reads of a key have shown so far:
  * - `open`: there was no final read yet, or a write was missing from the latest one.
- * - `caught up`: the latest read was complete, but an earlier one was not.
- * - `settled`: the first read was complete, or a loss is proved.
+ * - `complete`: the latest read lacked nothing.
+ * - `lost`: a loss is proved.
  */
-export type Standing = 'open' | 'caught up' | 'settled';
+export type Standing = 'open' | 'complete' | 'lost';
 
 /** A write that a read lacks. */
 export interface Lack {
@@ -28,7 +28,7 @@ export interface Lack {
 /**
  * Checks that no write which was acknowledged or observed is lost in the end. A replica may lag, so a write that is
  * missing from a final read counts as lost only if that read began `convergenceMs` after the first final read. Until
- * then the key stays open. A key that has caught up can become open again, since its reads may go to several replicas.
+ * then the key stays open. A key that was complete can become open again, since its reads may go to several replicas.
  * The workload decides how often a key is read.
  */
 export abstract class ConvergenceCheck<State> extends OperationCheck {
@@ -114,12 +114,12 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
       return false;
     }
     const isEarly = this.isEarly(read);
-    if (this.standingOf(key) === 'settled') return false;
+    if (this.standingOf(key) === 'lost') return false;
     if (losses.length > 0 && isEarly) {
       this.#standings.set(key, 'open');
       return false;
     }
-    this.#standings.set(key, losses.length === 0 && this.#standings.has(key) ? 'caught up' : 'settled');
+    this.#standings.set(key, losses.length === 0 ? 'complete' : 'lost');
     for (const loss of losses) this.findings[this.mayLose ? 'allow' : 'violation']('lost', loss);
     this.findings.count('lost', count - losses.length);
     return this.#judged.size < this.#judged.add(key).size;
@@ -134,7 +134,7 @@ export abstract class ConvergenceCheck<State> extends OperationCheck {
   }
 
   protected unknownReason(): string | undefined {
-    const unread = this.keys().filter((key) => !this.#judged.has(key));
+    const unread = this.keys().filter((key) => this.standingOf(key) === 'open');
     if (unread.length > 0)
       return `${unread.length} of the keys, such as ${unread[0]}, had no conclusive final read`;
     return this.findings.count('acknowledged', 0) === 0 ? 'no write was acknowledged' : undefined;

@@ -30,7 +30,7 @@ interface RunRecords {
 
 /** Performs the final operations of all workloads, and their drains. */
 export async function performFinalReads(run: RunRecords, parts: FinalParts): Promise<void> {
-  const { experiment, workload, clients, check, progress, nodes, signal } = parts;
+  const { experiment, workload, clients, check, nodes, signal } = parts;
   const report = (code: ReasonCode, message: string): void => void run.runErrors.push({ code, message });
   const compares =
     nodes.length > 1 && experiment.waive?.includes('convergence') !== true && !workload.readsEveryNode;
@@ -38,9 +38,6 @@ export async function performFinalReads(run: RunRecords, parts: FinalParts): Pro
     ...parts,
     recorder: run.recorder,
     compared: compares ? { nodes, required: check.view.readers() } : undefined,
-    ratePerSecond: experiment.ratePerSecond,
-    onWaiting: () => progress.awaits('the system to settle'),
-    print: (line) => progress.print(line),
     remark: (sentence) => void run.remarks.push(sentence),
     report,
   });

@@ -228,7 +228,7 @@ export class NemesisDriver {
   async #awaitMissingData(run: LiveRun): Promise<boolean> {
     const { missingData, progress } = this.#parts;
     if (missingData?.isDue !== true) return true;
-    progress.holdsFaultsFor('a missing write to appear');
+    progress.holdsFaultsFor('a missing write to appear', () => missingData.describe());
     await this.#awaitWork(() => missingData.wait(run));
     progress.holdsFaultsFor(undefined);
     return !missingData.endsFaults;

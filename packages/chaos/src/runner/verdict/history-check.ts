@@ -113,9 +113,11 @@ export class HistoryCheck {
     this.flush();
     const { run, end, phases } = this.view;
     const hasFailed = end === undefined ? run !== undefined : end.troubleCodes.includes('run_failed');
-    // If the run failed before its end, a checker that needs the whole run must have proof of a violation. Otherwise it
-    // would report data as lost that was merely unread or still in transit.
-    const needsProof = this.#needsWholeRun && hasFailed && !phases.has('last look');
+    // If the run failed before its end, or was interrupted while the system settled, a checker that needs the whole run
+    // must have proof of a violation. Otherwise it would report data as lost that was merely unread or still in transit.
+    const isCutShort =
+      hasFailed || (phases.has('quiet') && end?.troubleCodes.includes('interrupted') === true);
+    const needsProof = this.#needsWholeRun && isCutShort && !phases.has('last look');
     const reports: CheckReport[] = [];
     for (const check of this.#checks) {
       try {

@@ -63,7 +63,7 @@ export class RunView {
   mainPhase = { nanoseconds: 0, invocations: 0 };
   /**
    * The number of operations that succeeded. The polls of a watch are not counted, because they succeed even if the
-   * system makes no progress.
+   * system makes no progress. Neither are the repetitions of a final read.
    */
   succeeded = 0;
   /** How many operations did not succeed while the runner was stalled. None of them counts as the `firstFailure`. */
@@ -79,6 +79,7 @@ export class RunView {
   readonly #counts: Counters = new Map();
   readonly #errors = new Map<string, Map<string, number>>();
   readonly #open = new Map<number, OperationEvent>();
+  readonly #finalReads = new Set<string>();
   #finalNodes: readonly string[] | undefined;
 
   observe(event: HistoryEvent): void {
@@ -196,7 +197,7 @@ export class RunView {
     const { f, type, error, final = false } = completion;
     count(this.#counts, f, type as keyof Counts);
     if (error !== undefined) this.#countError(f, error);
-    if (type === 'ok') this.succeeded += isPoll(invocation) ? 0 : 1;
+    if (type === 'ok') this.succeeded += isPoll(invocation) || this.#isRepetition(invocation) ? 0 : 1;
     else if (this.stalls.within(invocation.time, completion.time) > 0) this.stalledFailures++;
     else this.firstFailure ??= { ...completion, index: invocation.index };
     this.hasFinal ||= final;
@@ -213,6 +214,12 @@ export class RunView {
     // In a workload that only reads, successful reads are the only sign of a recovery.
     const hasRecovered = outcome === 'taken' && (kind === 'write' || !this.service.hasWrites);
     this.faults.add(invocation, completion, hasRecovered, this.refusals.since(invocation.node));
+  }
+
+  #isRepetition(invocation: OperationEvent): boolean {
+    const { f, key, value, final } = invocation;
+    if (final !== true || this.isWrite(invocation)) return false;
+    return this.#finalReads.size === this.#finalReads.add(JSON.stringify([f, key, value])).size;
   }
 
   #countError(f: string, error: string): void {

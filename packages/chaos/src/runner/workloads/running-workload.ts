@@ -87,10 +87,8 @@ export class RunningWorkload {
     this.#isFinalAbandoned = true;
   }
 
-  /** Restarts a list of final operations from the first one. A generator continues where it was. */
-  rewindFinal(): void {
-    const list = this.listedFinals();
-    if (list.length === 0) return;
+  /** Makes these operations the final ones, to be performed from the first. */
+  restartFinal(list: readonly Operation[]): void {
     this.#final = startFinal(list, this.#setting);
     this.#isFinalAbandoned = false;
   }

@@ -60,6 +60,7 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
   it.each<[string, Route]>([
     ['three of four', (read) => read % 4 !== 3],
     ['one of twenty', (read) => read % 20 === 0],
+    ['none of the first, and then one of five', (read) => read % 5 === 4],
   ])('find a diverged replica that serves %s reads', async (_, route) => {
     expect((await run(workload, route)).verdict).toBe('invalid');
   });
@@ -69,20 +70,29 @@ describe.each(Object.entries(ALL))('the final reads of %s', (_, workload) => {
     expect((await run(workload, lags)).verdict).toBe('valid');
   });
 
-  it('are not repeated if their first answers are right', async () => {
+  it('end within a second if all their answers are right', async () => {
     const { events, verdict } = await run(workload, () => false);
-    const finals = events.filter(({ type, final }) => type === 'invoke' && final);
-    expect(new Set(finals.map(({ key, value }) => JSON.stringify([key, value]))).size).toBe(finals.length);
+    const times = events.flatMap(({ final, time }) => (final ? time / 1e6 : []));
+    expect(Math.max(...times) - Math.min(...times)).toBeLessThan(1000);
     expect(verdict).toBe('valid');
   });
 
   it('pass without confirming reads in a history from an earlier release', async () => {
     const { events, reads } = await run(workload, (read) => read === 0);
-    const confirmations = 50;
+    const confirmations = 49;
     expect(reads).toBeGreaterThan(confirmations);
     expect(await durabilityOf(workload, events.slice(0, -2 * confirmations))).toBe('valid');
   });
 });
+
+it.each([0, 1, 2, 3])(
+  'an API that alternates between two replicas cannot hide key %i of four',
+  async (stale) => {
+    const generator = gen.limit(4, ({ unique }) => ({ f: 'add', key: `k${unique() - 1}`, value: 1 }));
+    const route: Route = (read, _, { key }) => read % 2 === 1 && key === `k${stale}`;
+    expect((await run({ ...ALL.set, generator }, route, { count: 4 })).verdict).toBe('invalid');
+  },
+);
 
 it('the final reads finish in time even if each of many keys is stale on its first read', async () => {
   const read = new Set<unknown>();

@@ -1,19 +1,22 @@
 import type { ConvergenceCheck } from '../checkers/convergence-check.ts';
 import type { OperationSource, StatefulGenerator } from '../generators/generator.ts';
 import type { Operation } from '../history/operation.ts';
-import { DoubtedReads } from './doubted-reads.ts';
+import { Confirmation, REPEAT_MS } from './confirmation.ts';
 
 /** The pause before a key that still has missing writes is read again. */
 const REREAD_MS = 250;
 
+/** The keys of one read. */
+type Batch = readonly string[];
+
 /** The keys that one process reads. A process keeps its keys, so the same node has to catch up. */
 interface Reader {
-  /** The keys of its latest read. */
-  keys: readonly string[];
-  isConfirming: boolean;
+  latest: Batch;
   mustPause: boolean;
-  /** The keys that have had missing writes, ordered from the least to the most recently read. */
-  readonly doubted: Set<string>;
+  /** The batches that are still to be repeated in the current sweep. */
+  sweep: Batch[];
+  /** The batches that had a right answer, and wait for the next sweep. */
+  answered: Batch[];
 }
 
 /** How the keys of a workload are read, and how to tell what such a read lacks. */
@@ -43,9 +46,9 @@ export function untilSettledWithRechecks(
 }
 
 /**
- * Reads each key, `keysPerRead` keys at a time, until a separate instance of the check finds nothing missing. A key
- * that once lacked a write is then read until it has been right many times in a row. These confirmations come last, so
- * that they do not use up the time that other keys have to catch up.
+ * Reads each key, `keysPerRead` keys at a time, until a separate instance of the check finds nothing missing. Each read
+ * is then repeated until it is confirmed. These repetitions come last, so that they do not use up the time that other
+ * keys have to catch up.
  */
 export function untilSettled(
   start: () => ConvergenceCheck<unknown>,
@@ -67,44 +70,41 @@ function readAll(
   keysPerRead: number,
 ): OperationSource {
   const readers = new Map<number, Reader>();
-  const doubts = new DoubtedReads();
-  const isOpen = (key: string): boolean => check.standingOf(key) === 'open';
-  const isUnconfirmed = (key: string): boolean => check.standingOf(key) === 'caught up' && doubts.has(key);
+  const confirmation = new Confirmation();
+  const isOpen = (batch: Batch): boolean => batch.some((key) => check.standingOf(key) === 'open');
+  const isUnconfirmed = (batch: Batch): boolean =>
+    batch.some((key) => check.standingOf(key) === 'complete') && confirmation.needsMore(batch.join());
   let unread: string[] | undefined;
   return {
-    next({ process }) {
+    next({ process, random }) {
       // Read the oldest keys first, so that a run that stops at a violation finds the earliest loss.
       unread ??= check.keys().toReversed();
-      const reader = readers.get(process) ?? {
-        keys: [],
-        isConfirming: false,
-        mustPause: false,
-        doubted: new Set(),
-      };
+      const reader = readers.get(process) ?? { latest: [], mustPause: false, sweep: [], answered: [] };
       readers.set(process, reader);
       const { mustPause } = reader;
       reader.mustPause = false;
-      reader.keys = reader.keys.filter(isOpen);
-      if (mustPause && reader.keys.length > 0) return { waitMs: REREAD_MS };
-      if (reader.keys.length === 0) reader.keys = unread.splice(-keysPerRead);
-      reader.isConfirming = reader.keys.length === 0;
-      if (reader.isConfirming) reader.keys = [...reader.doubted].filter(isUnconfirmed).slice(0, keysPerRead);
-      return reader.keys.length === 0 ? null : readOf(reader.keys);
+      if (isOpen(reader.latest)) return mustPause ? { waitMs: REREAD_MS } : readOf(reader.latest);
+      reader.latest = unread.splice(-keysPerRead);
+      while (reader.latest.length === 0 && reader.sweep.length > 0) {
+        // In a fixed order, an API that takes its replicas in turn could send each key to the same replica every time.
+        const [batch = []] = reader.sweep.splice(random.below(reader.sweep.length), 1);
+        if (isUnconfirmed(batch)) reader.latest = batch;
+      }
+      if (reader.latest.length > 0) return readOf(reader.latest);
+      reader.sweep = reader.answered.splice(0).filter(isUnconfirmed);
+      return reader.sweep.length === 0 ? null : { waitMs: REPEAT_MS };
     },
     observe(operation) {
       const { f, type, final, process, result, endTime } = operation;
       check.replay(operation);
       const reader = final ? readers.get(process) : undefined;
-      if (reader === undefined) return;
+      if (reader === undefined || reader.latest.length === 0) return;
       reader.mustPause = f !== 'dequeue' || result === null;
       // An element that has come out of a queue needs no confirmation.
       if (type !== 'ok' || f === 'dequeue') return;
-      for (const key of reader.keys) {
-        if (isOpen(key)) doubts.wasWrong(key);
-        else if (reader.isConfirming) doubts.wasRight(key, endTime / 1e6);
-        reader.doubted.delete(key);
-        if (doubts.has(key)) reader.doubted.add(key);
-      }
+      if (isOpen(reader.latest)) return confirmation.wasWrong(reader.latest.join());
+      confirmation.wasRight(reader.latest.join(), endTime / 1e6);
+      reader.answered.push(reader.latest);
     },
   };
 }

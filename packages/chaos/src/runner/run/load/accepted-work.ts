@@ -33,7 +33,7 @@ export interface WorkParts {
    */
   readonly backlogMs: number | undefined;
   /** Called with what the run waits for, and with undefined when the wait is over. */
-  readonly onWaiting: (what: string | undefined) => void;
+  readonly onWaiting: (what: string | undefined, detail?: () => string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -151,7 +151,7 @@ export class AcceptedWork implements WorkWaits {
       if (batch.length > 0) batches.push(batch);
       // A different wait checks whether the system accepts work at all.
       if (wanted === 'new' && batches.length === 0) return undefined;
-      onWaiting('accepted work to get done');
+      onWaiting('accepted work to get done', () => describeProgress(sight, patience));
       if (await alone((read) => isDone(read, holdMs))) return undefined;
     }
     return sight && describe(sight, batches.flat().length, patienceMs);
@@ -181,6 +181,11 @@ export class AcceptedWork implements WorkWaits {
     await untilView(() => batch().length >= BATCH.jobs, BATCH.mostMs, signal, nowMs);
     return batch();
   }
+}
+
+function describeProgress(sight: Sight | undefined, patience: Patience): string {
+  const jobs = sight !== undefined && 'all' in sight ? `${sight.all.count} not done, ` : '';
+  return jobs + patience.describe();
 }
 
 function describe(sight: Sight, newJobs: number, patienceMs: number): string {

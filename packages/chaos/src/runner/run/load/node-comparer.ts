@@ -2,9 +2,9 @@ import { performance } from 'node:perf_hooks';
 
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
-import type { Operation } from '../../history/operation.ts';
+import type { Json, Operation } from '../../history/operation.ts';
 import { canonical } from '../../view/comparison.ts';
-import { DoubtedReads } from '../../workloads/doubted-reads.ts';
+import { Confirmation, RATE_LIMIT_MS } from '../../workloads/confirmation.ts';
 
 export interface NodeComparerOptions {
   /** For each node, the client processes that read only from that node. */
@@ -61,7 +61,9 @@ export class NodeComparer {
   readonly #options: NodeComparerOptions;
   readonly #readers: readonly Reader[];
   readonly #pending = new Map<string, Promise<void>>();
-  readonly #doubts = new DoubtedReads();
+  readonly #confirmation = new Confirmation();
+  /** For each read that needs no further comparison: the answer on which the nodes agreed, if they did. */
+  readonly #compared = new Map<string, string | undefined>();
   /**
    * Set once the nodes have failed to agree on a read. Waiting for later reads to converge would not change the
    * verdict.
@@ -82,29 +84,43 @@ export class NodeComparer {
   /** Processes that ask for the same read at once share its comparison. */
   compare(operation: Operation): Promise<void> {
     const id = JSON.stringify(operation);
+    if (this.#compared.has(id)) return Promise.resolve();
     const pending =
       this.#pending.get(id) ?? this.#repeat(operation, id).finally(() => this.#pending.delete(id));
     this.#pending.set(id, pending);
     return pending;
   }
 
+  /** Receives the answer of a final read. If the nodes had agreed on another answer, they must be compared again. */
+  observe(operation: Operation, result: Json): void {
+    const id = JSON.stringify(operation);
+    const agreed = this.#compared.get(id);
+    if (agreed !== undefined && agreed !== canonical(result)) this.#compared.delete(id);
+  }
+
   async #repeat(operation: Operation, id: string): Promise<void> {
     const { convergenceMs, signal, nowMs = () => performance.now() } = this.#options;
     const deadline = nowMs() + convergenceMs;
+    let [hasAgreed, graceMs] = [false, 0];
     for (let round = 1; !signal.aborted; round++) {
       // A write of unknown outcome may arrive between two reads, so one round never decides.
-      const isLast = round > 1 && (this.#hasDiverged || nowMs() >= deadline);
+      const isLast = round > 1 && (this.#hasDiverged || nowMs() >= deadline + graceMs);
       const answers = await Promise.all(this.#readers.map((reader) => this.#ask(reader, operation, isLast)));
       const lacksOne = this.#readers.some(
         ({ isRequired, isGivenUp }, at) =>
           answers[at] === undefined && !isGivenUp && (isRequired || round < PATIENCE.attempts),
       );
-      const differ = new Set(answers.filter((one) => one !== undefined)).size > 1;
-      this.#hasDiverged ||= isLast && differ;
-      if (differ) this.#doubts.wasWrong(id);
-      else if (!lacksOne) this.#doubts.wasRight(id, performance.now());
+      const distinct = new Set(answers.filter((one) => one !== undefined));
+      const differ = distinct.size > 1;
       const agree = !lacksOne && !differ;
-      if (agree ? this.#hasDiverged || !this.#doubts.has(id) : isLast) return;
+      this.#hasDiverged ||= isLast && differ;
+      hasAgreed = agree || (hasAgreed && !differ);
+      // The repetitions themselves may have reached a rate limit.
+      graceMs = hasAgreed && lacksOne ? RATE_LIMIT_MS : 0;
+      if (differ) this.#confirmation.wasWrong(id);
+      else if (agree && this.#confirmation.needsMore(id)) this.#confirmation.wasRight(id, performance.now());
+      if (agree ? this.#hasDiverged || !this.#confirmation.needsMore(id) : isLast)
+        return void this.#compared.set(id, agree ? [...distinct][0] : undefined);
       if (!agree) await pauseFor(PAUSE_MS, signal);
     }
   }

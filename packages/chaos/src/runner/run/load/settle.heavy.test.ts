@@ -4,228 +4,244 @@ import { analyzeRun } from '../../../index.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Checkers } from '../../checkers/checkers-of.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
-import type { Json } from '../../history/operation.ts';
-import type { Done, WorkloadDefinition } from '../../workloads/workload.ts';
+import type { Json, Operation } from '../../history/operation.ts';
+import { Recorder } from '../../history/recorder.ts';
+import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
 useVirtualTime();
 
-/** Shows no job as unfinished, so that only the final operations notice late work. */
-const done: Done = { ask: () => undefined, when: () => true };
-
 type Delay = (order: number) => number;
 
-function allAreCharged(all: readonly CompletedOperation[]): string[] {
-  const answer = all.find(({ final }) => final)?.result as Json[] | { orders: Json[] };
-  const charged = Array.isArray(answer) ? answer : answer.orders;
-  return [
-    ...all
-      .filter((one) => one.f === 'order' && !charged.includes(one.value))
-      .map(({ value }) => `${Number(value)} is not charged.`),
-    ...(new Set(charged).size < charged.length ? ['an order is listed twice.'] : []),
-  ];
+interface Shop extends Partial<WorkloadDefinition> {
+  /** After how many milliseconds an order is charged. */
+  readonly delayOf?: Delay;
+  /** Whether a read goes to a replica that lacks order 7. It may also throw. */
+  readonly isStale?: (read: Operation, node: string) => boolean;
+  readonly isCompared?: boolean;
+  /** The run is interrupted once it prints such a line. */
+  readonly interruptAt?: RegExp;
 }
 
-/**
- * A shop that charges each order after `delayOf` milliseconds. The operations `drain` and `export` remove the orders
- * that they return.
- */
-async function runShop(
-  delayOf: Delay,
-  f = 'read',
-  checker: Checkers = [(all) => allAreCharged(all)],
-  fields: Partial<WorkloadDefinition> = {},
-  { strict = false, isStale = (): boolean => false, isCompared = true } = {},
-) {
+function allAreCharged(all: readonly CompletedOperation[]): string[] {
+  const answers = all
+    .filter(({ final, type }) => final && type === 'ok')
+    .map(({ result }) => result as Json[]);
+  return all
+    .filter(({ f, value }) => f === 'order' && !answers.every((charged) => charged.includes(value)))
+    .map(({ value }) => `${Number(value)} is not charged.`);
+}
+
+const done: WorkloadDefinition['done'] = {
+  ask: { f: 'read' },
+  when: (charged, { value }) => (charged as Json[]).includes(value),
+};
+/** Shows every job as done, and so does not cover the shop's delays. */
+const blind: WorkloadDefinition['done'] = { ask: () => undefined, when: () => true };
+const LOST = 'orders: 7 is not charged.';
+const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
+const lastAreLate: Delay = (order) => (order > 30 ? 10_000 : 0);
+
+/** The operation `drain` removes the orders that it returns. */
+async function runShop({ delayOf = () => 0, isStale, isCompared = false, interruptAt, ...fields }: Shop) {
   const orders = new Map<number, number>();
-  const client = clientOf((_, operation) => {
+  const client = clientOf((node, operation) => {
     if (operation.f === 'order') {
       orders.set(Number(operation.value), performance.now() + delayOf(Number(operation.value)));
       return { type: 'ok' };
     }
     const charged = [...orders].filter(([, at]) => at <= performance.now()).map(([order]) => order);
-    if (isStale()) return { type: 'ok', value: charged.filter((order) => order !== 7) };
-    if (f === 'drain' || f === 'export') for (const order of charged) orders.delete(order);
-    return { type: 'ok', value: f === 'export' ? { isComplete: true, orders: charged } : charged };
+    if (operation.f === 'drain') for (const order of charged) orders.delete(order);
+    return {
+      type: 'ok',
+      value: isStale?.(operation, node) ? charged.filter((order) => order !== 7) : charged,
+    };
   });
   const workload: WorkloadDefinition = {
     name: 'orders',
     generator: ({ unique }) => ({ f: 'order', value: unique() }),
-    final: { f },
-    done,
-    checker,
+    final: { f: 'read' },
+    done: blind,
+    checker: (all) => allAreCharged(all),
     ...fields,
   };
-  const outcome = await runInMemory({
-    workload,
-    client,
-    ratePerSecond: 20,
-    quietMs: 1000,
-    strict,
-    ...(!isCompared && { waive: ['convergence'] }),
-    nemesis: faultAfter(20),
-  });
-  return { ...outcome, workload };
-}
-
-async function reasonsOf(...shop: Parameters<typeof runShop>): Promise<readonly string[]> {
-  return (await runShop(...shop)).results.reasons;
-}
-
-const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
-
-it.each(['read', 'audit', 'drain'])(
-  'the runner waits for the last jobs if the final operation is %s',
-  async (f) => {
-    expect(await reasonsOf(() => 10_000, f)).toEqual([]);
-    const { results, folder, workload } = await runShop((order) => (order > 30 ? 10_000 : 0), f);
-    expect(results.reasons).toEqual([]);
-    expect((await analyzeRun(folder, { workload })).results.reasons).toEqual([]);
-  },
-);
-
-it.each<[string, string, Partial<WorkloadDefinition>]>([
-  ['convergenceMs', 'valid', { done: 'acknowledged', convergenceMs: 6000 }],
-  ['`done`', 'valid', { done }],
-  ['that it has no background work', 'invalid', { done: 'acknowledged' }],
-])('a strict test of a slow system is judged by what it declares: %s (%s)', async (_, verdict, fields) => {
-  const { results, folder, workload } = await runShop(() => 10_000, 'read', undefined, fields, {
-    strict: true,
-  });
-  expect(results.verdict).toBe(verdict);
-  const { reasons, assumptions } = results;
-  expect((await analyzeRun(folder, { workload })).results).toMatchObject({ reasons, assumptions });
-});
-
-it.each([2, 4, 5])('the runner reports a write that is missing from one in %i final reads', async (every) => {
-  let reads = 0;
-  const fields = { reads: ['read'] };
-  const isStale = (): boolean => reads++ % every === 0;
-  const { results } = await runShop(() => 0, 'read', undefined, fields, { isStale, isCompared: false });
-  expect(results.reasons).toEqual(['orders: 7 is not charged.']);
-});
-
-it('the runner reports a write that is sometimes missing from final operations that are not declared as reads', async () => {
-  let reads = 0;
-  const { results } = await runShop(() => 0, 'audit', undefined, {}, { isStale: () => ++reads % 3 > 0 });
-  expect(results.reasons).toEqual(['orders: 7 is not charged.']);
-});
-
-it('the runner accepts the final reads once the replica that lacked a write has caught up', async () => {
-  let [reads, caughtUpAt] = [0, Infinity];
-  const isStale = (): boolean => {
-    caughtUpAt = Math.min(caughtUpAt, performance.now() + 10_000);
-    return reads++ % 2 === 0 && performance.now() < caughtUpAt;
+  const [lines, interruption] = [[] as string[], new AbortController()];
+  const write = (line: string): void => {
+    lines.push(line);
+    if (interruptAt?.test(line)) interruption.abort();
   };
-  expect(await reasonsOf(() => 0, 'read', undefined, {}, { isStale, isCompared: false })).toEqual([]);
+  const outcome = await runInMemory(
+    {
+      workload,
+      client,
+      ratePerSecond: 20,
+      quietMs: 1000,
+      ...(!isCompared && { waive: ['convergence'] }),
+      nemesis: faultAfter(20),
+    },
+    { signal: interruption.signal, output: { isTerminal: false, columns: 80, write } },
+  );
+  const seconds = (outcome.history.at(-1)?.time ?? Infinity) / 1e9;
+  return { ...outcome, ...outcome.results, workload, lines, seconds };
+}
+
+it.each(['read', 'drain'])('`done` ends the wait for the last jobs before a final %s', async (f) => {
+  const { reasons, seconds } = await runShop({
+    delayOf: lastAreLate,
+    final: { f },
+    done,
+    convergenceMs: 60_000,
+  });
+  expect(reasons).toEqual([]);
+  expect(seconds).toBeLessThan(20);
+});
+
+it.each(['read', 'drain'])('only the job that never ends is missing from a final %s', async (f) => {
+  const delayOf: Delay = (order) => (order === 40 ? Infinity : 500);
+  expect((await runShop({ delayOf, final: { f }, done })).reasons).toEqual(['orders: 40 is not charged.']);
+});
+
+it.each<[string, Shop, string]>([
+  ['no background work', { done: 'acknowledged' }, 'invalid'],
+  ['time to settle', { done: 'acknowledged', convergenceMs: 6000 }, 'valid'],
+  ['a `done` that does not cover the delay', {}, 'valid'],
+])('a slow system is judged by what its test declares: %s', async (_, shop, verdict) => {
+  const { results, folder, workload } = await runShop({ delayOf: lastAreLate, ...shop });
+  expect(results.verdict).toBe(verdict);
+  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual(results.reasons);
+});
+
+it('the end of a run takes less than a second if the system has settled', async () => {
+  const checker = vi.fn(allAreCharged);
+  const { reasons, history, seconds } = await runShop({ done: 'acknowledged', checker });
+  expect(reasons).toEqual([]);
+  expect(seconds - (history.find(({ f }) => f === 'read')?.time ?? 0) / 1e9).toBeLessThan(1);
+  expect(checker).toHaveBeenCalledOnce();
 });
 
 it.each([
-  ['more than the first', [1, 3]],
-  ['something after an empty first one', [0, 3]],
-])('the runner joins the results of two drain rounds (the second round returns %s)', async (_, sizes) => {
-  const orders: Json[] = [];
-  const { results } = await runInMemory({
-    workload: {
-      name: 'orders',
-      generator: ({ unique }) => ({ f: 'order', value: unique() }),
-      final: { f: 'drain' },
-      done,
-      checker: allAreCharged,
-    },
-    client: clientOf((__, { f, value = null }) => ({
-      type: 'ok',
-      value: f === 'order' ? orders.push(value) : orders.splice(0, sizes.shift() ?? Infinity),
-    })),
-    ratePerSecond: 20,
-    nemesis: faultAfter(20),
+  [2, 0],
+  [2, 1],
+  [5, 0],
+  [5, 4],
+])('a write that one in %i reads lacks is reported if read %i is the first of them', async (every, first) => {
+  for (const shop of [{}, { done: 'acknowledged' }] as const) {
+    let reads = 0;
+    expect((await runShop({ ...shop, isStale: () => reads++ % every === first })).reasons).toEqual([LOST]);
+  }
+});
+
+it('an API that alternates between two replicas cannot hide one of two final reads', async () => {
+  let reads = 0;
+  const final = ['a', 'b'].map((key) => ({ f: 'read', key }));
+  const isStale = ({ key }: Operation): boolean => reads++ % 2 === 1 && key === 'a';
+  expect((await runShop({ done: 'acknowledged', final, isStale })).reasons).toEqual([LOST]);
+});
+
+it('nodes that never agreed are reported even if a later round of reads has a new answer', async () => {
+  const shop: Shop = { isCompared: true, convergenceMs: 1000, checker: () => [] };
+  let reads = 0;
+  const { reasons } = await runShop({
+    ...shop,
+    isStale: (_, node) => node === 'n3' || (++reads > 15 && node === 'n1'),
   });
-  expect(results.reasons).toEqual([]);
+  expect(reasons).toEqual([expect.stringContaining('the nodes never agreed')]);
 });
 
-it('a drain whose results cannot be joined needs convergenceMs', async () => {
-  const late: Delay = (order) => (order > 30 ? 10_000 : 0);
-  const { results } = await runShop(late, 'export');
-  expect([results.verdict, results.causes?.[0]?.code]).toEqual(['unknown', 'unsettled']);
-  expect(await reasonsOf(late, 'export', undefined, { convergenceMs: 15_000 })).toEqual([]);
+it('the final reads pass once the replica that lacked a write has caught up', async () => {
+  let [reads, caughtUpAt] = [0, Infinity];
+  const isStale = (): boolean => {
+    caughtUpAt = Math.min(caughtUpAt, performance.now() + 10_000);
+    return reads++ % 2 === 1 && performance.now() < caughtUpAt;
+  };
+  const { reasons, remarks } = await runShop({ isStale });
+  expect([reasons, remarks]).toEqual([[], [expect.stringContaining('needed time to settle')]]);
 });
 
-it.each(['read', 'audit', 'drain'])(
-  'the runner does not call a checker again if repeating the final %s shows nothing new',
-  async (f) => {
-    const checker = vi.fn(allAreCharged);
-    expect((await runShop(losesSeven, f, checker)).results.verdict).toBe('invalid');
-    expect(checker).toHaveBeenCalledOnce();
+/** Refuses a read if `most` reads were served within `windowMs`. */
+function limitedTo(most: number, windowMs: number): () => boolean {
+  const times: number[] = [];
+  return () => {
+    if (times.filter((time) => performance.now() - time < windowMs).length >= most)
+      throw new Error('too many requests');
+    times.push(performance.now());
+    return false;
+  };
+}
+
+it.each([3, 30])('a slow system that serves %i reads a minute passes', async (most) => {
+  expect((await runShop({ delayOf: () => 6000, isStale: limitedTo(most, 60_000) })).reasons).toEqual([]);
+});
+
+it('a system that never repeats its answer is told about the repetitions', async () => {
+  const { verdict, reasons } = await runShop({ isStale: limitedTo(1, Infinity) });
+  expect([verdict, reasons]).toEqual(['unknown', [expect.stringContaining('when the runner repeated it')]]);
+});
+
+it('the runner keeps waiting while a backlog is shrinking, and shows the progress', async () => {
+  for (const [shop, count] of [
+    [{}, /settle \((\d+) violations, \d+ s left/],
+    [{ done }, /get done \((\d+) not done, \d+ s left/],
+  ] as const) {
+    const { reasons, lines } = await runShop({ ...shop, delayOf: (order) => 1000 * order });
+    expect(reasons).toEqual([]);
+    expect(new Set(lines.flatMap((line) => count.exec(line)?.[1] ?? [])).size).toBeGreaterThan(3);
+  }
+});
+
+/** Would report every order as lost if the run ended without a final read. */
+const streaming: Checkers = {
+  name: 'orders',
+  start() {
+    const open = new Set<Json>();
+    return {
+      observe(event) {
+        if (event.type === 'ok' && event.f === 'order') open.add(event.value);
+        if (event.type === 'ok' && event.final) for (const order of event.value as Json[]) open.delete(order);
+      },
+      finish: () => ({ verdict: open.size > 0 ? 'invalid' : 'valid', violations: [] }),
+    };
   },
-);
+};
 
-it('a run is inconclusive if its checker gives different answers for the same history while the system settles', async () => {
-  const answers = [['1 was charged twice.'], ['2 is not charged.']];
-  const { results, history } = await runShop(() => 5000, 'read', [() => answers.shift() ?? []]);
-  expect([results.verdict, results.reasons]).toEqual([
-    'unknown',
-    [expect.stringContaining("raise the workload's convergenceMs"), 'orders: 1 was charged twice.'],
-  ]);
-  const finals = history.filter((event) => event.type === 'ok' && event.final === true);
-  expect(finals.map(({ value }) => value)).toEqual([[]]);
+it.each<[string, Shop]>([
+  ['for its checker', { interruptAt: /violations, / }],
+  ['for a streaming checker', { interruptAt: /violation, /, checker: streaming }],
+  ['for `done`', { interruptAt: /^ *waiting for accepted work/, done, checker: streaming }],
+])('a run that is interrupted while it waits %s is UNKNOWN', async (_, shop) => {
+  const { results, folder, workload } = await runShop({ delayOf: lastAreLate, ...shop });
+  for (const { verdict, survival } of [results, (await analyzeRun(folder, { workload })).results]) {
+    expect(verdict).toBe('unknown');
+    expect(survival?.map(({ data }) => data)).not.toContain('violated');
+  }
 });
 
-it('a violation from one checker counts even if another checker gives inconsistent answers', async () => {
-  let calls = 0;
-  const erratic = (): string[] => (calls++ === 0 ? [] : ['this was seen before.']);
-  const late: Delay = (order) => (order === 7 ? Infinity : 5000);
-  const { results } = await runShop(late, 'read', [allAreCharged, erratic]);
-  expect([results.verdict, results.reasons]).toEqual(['invalid', ['allAreCharged: 7 is not charged.']]);
+it('a checker is not called again while the final reads show nothing new', async () => {
+  const checker = vi.fn(allAreCharged);
+  expect((await runShop({ delayOf: losesSeven, checker })).verdict).toBe('invalid');
+  expect(checker).toHaveBeenCalledOnce();
 });
 
-it("the reads that confirm a late answer do not exceed the test's rate", async () => {
-  const { history } = await runShop(() => 5000, 'read', undefined, {}, { isCompared: false });
-  const times = history.flatMap(({ f, type, time }) => (f === 'read' && type === 'invoke' ? time / 1e6 : []));
-  expect(times.length).toBeGreaterThan(50);
-  expect(Math.min(...times.slice(1).map((time, at) => time - (times[at] ?? 0)))).toBeGreaterThan(49);
-});
-
-it('the runner keeps waiting while a backlog is shrinking', async () => {
-  expect(await reasonsOf((order) => 1000 * order)).toEqual([]);
-});
-
-it.each(['read', 'audit', 'drain', 'export'])(
-  'only the job that never ends is reported if the final operation is %s',
-  async (f) => {
-    expect(await reasonsOf((order) => (order === 7 ? Infinity : 500), f)).toEqual([
-      'orders: 7 is not charged.',
-    ]);
-  },
-);
-
-it.each(['read', 'audit', 'drain', 'export'])(
-  'the runner does not wait for a system that has settled before the final %s',
-  async (f) => {
-    const { results, history } = await runShop(() => 0, f);
-    expect(results.reasons).toEqual([]);
-    expect((history.at(-1)?.time ?? Infinity) / 1e9).toBeLessThan(8);
-  },
-);
-
-it.each(['read', 'drain'])(
-  'the runner calls a checker only once if the checker accepts the first %s',
-  async (f) => {
-    const calls: string[] = [];
-    const judge = (): string[] => (calls.push('function'), []);
-    const finish = () => (calls.push('finish'), { verdict: 'valid' as const });
-    const streaming = { name: 'streaming', start: () => (calls.push('start'), { observe() {}, finish }) };
-    expect(await reasonsOf(() => 0, f, [judge, streaming])).toEqual([]);
-    expect(calls).toEqual(['start', 'function', 'finish']);
-  },
-);
-
-it('the runner keeps the first report of a stateful checker', async () => {
+it('a checker that reports each violation only once cannot make a run VALID', async () => {
   const reported = new Set<string>();
-  const forgets: Checkers = [
-    (all) => allAreCharged(all).filter((one) => !reported.has(one) && reported.add(one)),
-  ];
-  expect(await reasonsOf(losesSeven, 'read', forgets)).toEqual(['orders: 7 is not charged.']);
-  const found: string[] = [];
-  const collects: Checkers = [(all) => (found.push(...allAreCharged(all)), found)];
-  expect(await reasonsOf(losesSeven, 'read', collects)).toEqual(['orders: 7 is not charged.']);
+  const checker: Checkers = (all) =>
+    allAreCharged(all).filter((one) => !reported.has(one) && reported.add(one));
+  const { verdict, reasons } = await runShop({
+    delayOf: (order) => (order === 7 ? Infinity : 5000),
+    checker,
+  });
+  expect([verdict, reasons[0]]).toEqual(['unknown', expect.stringContaining('must not keep state')]);
 });
+
+it.each([
+  [1, 'valid'],
+  [2, 'unknown'],
+])(
+  'a history that is too long for the memory needs equal answers (%i different ones: %s)',
+  async (count, verdict) => {
+    const isComplete = vi.spyOn(Recorder.prototype, 'isComplete', 'get').mockReturnValue(false);
+    let reads = 0;
+    const shop: Shop = { checker: () => [], isStale: () => reads++ % count === 1 };
+    expect((await runShop(shop).finally(() => isComplete.mockRestore())).verdict).toBe(verdict);
+  },
+);

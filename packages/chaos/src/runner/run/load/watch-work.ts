@@ -80,6 +80,6 @@ function followWork(probe: WorkProbe, parts: WatchParts): AcceptedWork {
     signal,
     convergenceMs: workload.convergenceMs ?? CONVERGENCE_MS,
     alone: (step) => clients.readAlone(step, signal),
-    onWaiting: (what) => progress.holdsFaultsFor(what),
+    onWaiting: (what, detail) => progress.holdsFaultsFor(what, detail),
   });
 }

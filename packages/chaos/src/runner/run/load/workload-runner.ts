@@ -28,9 +28,9 @@
 // - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
 //   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
 // - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
-// - `settle.ts` repeats the final reads if a test's own checker rejects them while the system may still be catching up.
-//   It uses `checker-answer.ts` to ask the checker, and `patience.ts` for a deadline that is extended as long as the
-//   system makes progress.
+// - `settle.ts` waits for the system to settle, and performs the final operations. `final-rounds.ts` repeats them, and
+//   asks a test's own checker about each new answer through `checker-answer.ts`. `patience.ts` is a deadline that is
+//   extended as long as the system makes progress.
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
@@ -49,6 +49,7 @@ import type { Completion, Recorder } from '../../history/recorder.ts';
 import { noteOf } from '../../history/run-notes.ts';
 import { DEFAULT_READS, isReadOnlyTransaction } from '../../history/writes.ts';
 import type { ClientControl } from '../../nemesis/interface/fault.ts';
+import { RATE_LIMIT_MS } from '../../workloads/confirmation.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import { RunningWorkload } from '../../workloads/running-workload.ts';
 import { Stagger } from '../../workloads/stagger.ts';
@@ -120,7 +121,7 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 
 /** After the final operations, the `drain` of each workload must end within this time. */
 const DRAIN_MS = 25_000;
-/** The final operations may take as long as the main phase did, and this much longer. */
+/** The final operations may take twice as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
 /** The number of processes that compare the final reads on each node. */
 const READERS_PER_NODE = 4;
@@ -152,7 +153,9 @@ export class WorkloadRunner implements ClientControl {
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
-  #hasReadFinals = false;
+  /** The final reads that have been answered. */
+  readonly #answered = new Set<string>();
+  #hasRefusedRepetition = false;
   /**
    * The extra time for the final operations of an application. After a fault of a dependency, the connection pools of its
    * services may be full of dead connections, and each attempt clears only one of them.
@@ -251,25 +254,39 @@ export class WorkloadRunner implements ClientControl {
 
   /**
    * Performs the final operations, spread over all processes, and returns how many of them did not succeed. Each
-   * read-only operation is first compared across the nodes in `compared`. If the workload gives its final operations as
-   * a list, a further call repeats them.
+   * read-only operation is first compared across the nodes in `compared`. A `list` replaces the workload's own final
+   * operations.
    */
-  async finalReads(signal: AbortSignal, compared?: ComparedNodes): Promise<number> {
+  async finalReads(
+    signal: AbortSignal,
+    compared?: ComparedNodes,
+    list?: readonly Operation[],
+  ): Promise<number> {
     const comparer = compared && this.#hasSucceeded ? this.#comparerOf(compared, signal) : undefined;
-    const end = this.nowMs() + this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
+    const end = this.nowMs() + 2 * this.#main.running.timeMs + FINAL_MS + this.#extraFinalMs;
     // If no operation has ever succeeded, retrying the final reads would only waste time.
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs + this.#extraFinalMs : 0;
     let unread = 0;
-    if (this.#hasReadFinals) this.#main.running.rewindFinal();
-    this.#hasReadFinals = true;
+    if (list !== undefined) this.#main.running.restartFinal(list);
+    const perform = async (process: number, operation: Operation, isRead: boolean): Promise<boolean> => {
+      const id = JSON.stringify(operation);
+      const isRepeated = this.#answered.has(id);
+      if (isRead) await comparer?.compare(operation);
+      const retryMs = Math.max(patienceMs, isRepeated ? RATE_LIMIT_MS : 0);
+      const { type, result } = await this.#retry(process, operation, { final: true }, retryMs, signal);
+      this.#hasRefusedRepetition ||= isRepeated && type !== 'ok';
+      if (type !== 'ok' || !isRead) return type === 'ok';
+      this.#answered.add(id);
+      comparer?.observe(operation, result);
+      return true;
+    };
     const run = async (running: RunningWorkload, process: number): Promise<void> => {
       while (!signal.aborted && !this.misuse.aborted) {
         const next = running.nextFinal(process);
         if (next === null) return;
         if (this.nowMs() > end) return this.#misuse.abort(running.endlessFinal());
-        if (running === this.#main.running && !isWait(next) && this.#onlyReads(next)) await comparer?.(next);
         if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
-        else if ((await this.#retry(process, next, { final: true }, patienceMs, signal)).type !== 'ok') {
+        else if (!(await perform(process, next, running === this.#main.running && this.#onlyReads(next)))) {
           // Give up on the final operations. The generator might return the same operation forever, and the run is
           // already inconclusive.
           unread++;
@@ -289,14 +306,18 @@ export class WorkloadRunner implements ClientControl {
     return unread;
   }
 
+  /** Whether a final read that had been answered failed for good when it was repeated. */
+  get hasRefusedRepetition(): boolean {
+    return this.#hasRefusedRepetition;
+  }
+
   /**
-   * The kind of final operations that the workload lists. It is also `none` if they come from a generator, since a
-   * generator decides for itself when to stop.
+   * The final operations that the workload lists, and whether all of them are reads. The list is empty if they come from
+   * a generator, since a generator decides for itself when to stop.
    */
-  get listedFinals(): 'none' | 'reads' | 'writes' {
-    const all = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
-    if (all.length === 0) return 'none';
-    return all.every((operation) => this.#onlyReads(operation)) ? 'reads' : 'writes';
+  get listedFinals(): { readonly list: readonly Operation[]; readonly areReads: boolean } {
+    const list = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
+    return { list, areReads: list.length > 0 && list.every((operation) => this.#onlyReads(operation)) };
   }
 
   /** Performs the `drain` of each workload; returns false on timeout. */
@@ -383,7 +404,7 @@ export class WorkloadRunner implements ClientControl {
    * Adds reader processes for each node. Their numbers map to nodes in the same way as those of the other processes.
    * They connect on first use.
    */
-  #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): (read: Operation) => Promise<void> {
+  #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): NodeComparer {
     const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
     const readersOf = (at: number): number[] =>
@@ -399,7 +420,7 @@ export class WorkloadRunner implements ClientControl {
     for (const at of nodes.keys())
       for (const process of readersOf(at))
         this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
-    return (read) => comparer.compare(read);
+    return comparer;
   }
 
   /** The readers that compare the nodes belong to the main group. */

@@ -51,6 +51,9 @@ export class Progress {
   #drawn = false;
   #awaited: string | undefined;
   #heldFor: string | undefined;
+  /** Says how far the current wait has come. */
+  #detail: (() => string) | undefined;
+  #phaseStart = 0;
   /** The position and start time of the plan's most recently started fault. */
   #position: { readonly at: number; readonly time: number } | undefined;
   /**
@@ -79,18 +82,23 @@ export class Progress {
   /** Sets the phase that is shown; elapsed time counts from the start of `main`. */
   phase(name: string): void {
     this.#phase = name;
+    this.#phaseStart = this.#options.recorder.now();
+    this.#detail = undefined;
     if (name === 'main') this.#mainStart = this.#options.recorder.now();
   }
 
-  /** Sets what the run is waiting for. Before the main phase, the status line shows nothing else. */
-  awaits(what: string): void {
-    this.#awaited = what;
-    this.#phase = `waiting for ${what}`;
+  /**
+   * Sets what the run is waiting for. Before the main phase, the status line shows nothing else. Without a `detail`, the
+   * line says how long the wait has lasted.
+   */
+  awaits(what: string, detail?: () => string): void {
+    this.phase(`waiting for ${what}`);
+    [this.#awaited, this.#detail] = [what, detail];
   }
 
-  /** Shows what the next fault is waiting for. Call it with undefined when the wait is over. */
-  holdsFaultsFor(what: string | undefined): void {
-    this.#heldFor = what;
+  /** Shows what the next fault, or the end of the run, is waiting for. Call it with undefined when the wait is over. */
+  holdsFaultsFor(what: string | undefined, detail?: () => string): void {
+    [this.#heldFor, this.#detail] = [what, detail];
   }
 
   /** Prints a line that the next status line does not overwrite. */
@@ -123,7 +131,7 @@ export class Progress {
       elapsed > timeLimitSeconds
         ? `overtime ${elapsed - timeLimitSeconds} s`
         : `${elapsed}/${timeLimitSeconds} s`;
-    const time = this.#phase === 'main' ? (this.#describePosition(now) ?? inMain) : displayText(this.#phase);
+    const time = this.#phase === 'main' ? (this.#describePosition(now) ?? inMain) : this.#describePhase(now);
     if (this.#mainStart === undefined && this.#awaited !== undefined)
       return `${elapsed} s: waiting for ${this.#awaited}`;
     const leader = this.#options.leader?.();
@@ -138,8 +146,19 @@ export class Progress {
       `${rate}/s`,
       ...(timeLimitSeconds < LONG_RUN_SECONDS ? [] : [formatMegabytes(process.memoryUsage.rss())]),
       ...(this.#options.leader === undefined ? [] : [leads]),
-      faults.join('; ') || (this.#heldFor === undefined ? 'no fault' : `waiting for ${this.#heldFor}`),
+      faults.join('; ') || (this.#phase === 'main' && this.#describeHold()) || 'no fault',
     ].join(' | ');
+  }
+
+  #describeHold(): string | undefined {
+    const detail = this.#detail === undefined ? '' : ` (${this.#detail()})`;
+    return this.#heldFor && `waiting for ${this.#heldFor}${detail}`;
+  }
+
+  #describePhase(now: number): string {
+    const seconds = Math.round((now - this.#phaseStart) / 1e9);
+    const detail = this.#detail?.() ?? (seconds > 0 && `${seconds} s so far`);
+    return this.#describeHold() ?? `${displayText(this.#phase)}${detail === false ? '' : ` (${detail})`}`;
   }
 
   #announce(event: HistoryEvent): void {

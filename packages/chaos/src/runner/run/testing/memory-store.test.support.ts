@@ -107,7 +107,7 @@ export function faultAfter(operations: number, strike: () => void = () => undefi
 /** A short run on three nodes in memory, with one fault. */
 export async function runInMemory(
   fields: Partial<Experiment> & Pick<Experiment, 'workload'>,
-  options: { readonly stopAtFirstViolation?: boolean } = {},
+  options: Partial<Parameters<typeof executeExperiment>[1]> = {},
 ): Promise<RunOutcome> {
   const [cluster, store] = await Promise.all([
     FakeCluster.create(),
