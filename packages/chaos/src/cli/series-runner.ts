@@ -4,7 +4,6 @@ import { messageOf } from '../errors.ts';
 import { EXIT } from '../runner/run/exit-codes.ts';
 import { listenForInterrupts, type Interrupt } from '../runner/run/interrupt.ts';
 import type { Output } from '../runner/run/output/progress.ts';
-import { runAndRepeat, type Attempt, type Restrictions } from '../runner/run/repeat-run.ts';
 import type { RunOutcome } from '../runner/run/run-experiment.ts';
 import { releaseInspector } from '../util/release-inspector.ts';
 import { ownInstance, type RunInstance, type RunRequest, type Series, type TestFacts } from './series.ts';
@@ -13,7 +12,7 @@ import { startInstance } from './test-instance.ts';
 /** After a second Ctrl-C, an instance has this long to remove its nodes. After that, its watchdog removes them. */
 const LAST_EXIT_MS = 5000;
 
-/** Loads the test file afresh for each run of a command, and for each repetition of a run. */
+/** Loads the test file afresh for each run of a command. */
 export class SeriesRunner {
   readonly series: Series;
   readonly output: Output;
@@ -22,8 +21,8 @@ export class SeriesRunner {
   #mostAtOnce = Infinity;
   #wasLoaded = false;
   #batch: RunInstance[] = [];
-  /** The attempts that have begun. Each belongs to the instance at the same index in the batch. */
-  #attempts: Promise<Attempt>[] = [];
+  /** The runs that have begun. Each belongs to the instance at the same index in the batch. */
+  #runs: Promise<RunOutcome>[] = [];
   #turn: Promise<unknown> = Promise.resolve();
 
   constructor(series: Series, output: Output) {
@@ -51,28 +50,24 @@ export class SeriesRunner {
     }
   }
 
-  /** Performs a run and its repetitions. `jobs` is the number of runs that are performed in parallel. */
+  /** Performs a run. `jobs` is the number of runs that are performed in parallel. */
   async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
-    const attempt = (restrictions: Restrictions): Promise<Attempt> =>
-      this.#attempt(request, restrictions, jobs).catch(async (error: Error & { violatedIn?: string }) => {
-        if (error.violatedIn === undefined) throw error;
-        const abandoned = { directory: error.violatedIn, why: error.message };
-        return await this.#attempt({ ...request, abandoned }, restrictions, 1);
-      });
-    const { output, signal } = this;
-    return await runAndRepeat(attempt, { signal, ...(request.showsProgress && { output }) });
+    return await this.#perform(request, jobs).catch(async (error: Error & { violatedIn?: string }) => {
+      if (error.violatedIn === undefined) throw error;
+      const abandoned = { directory: error.violatedIn, why: error.message };
+      return await this.#perform({ ...request, abandoned }, 1);
+    });
   }
 
-  async #attempt(request: RunRequest, restrictions: Restrictions, jobs: number): Promise<Attempt> {
-    if (this.series.file === undefined)
-      return await (this.#batch[0] as RunInstance).attempt(request, restrictions);
+  async #perform(request: RunRequest, jobs: number): Promise<RunOutcome> {
+    if (this.series.file === undefined) return await (this.#batch[0] as RunInstance).run(request);
     const begun = this.#turn.then(async () => {
       // A test may create or remove files when it is loaded and when it exits. So no instance is loaded or ended while
       // any nodes are running.
-      if (this.#attempts.length === this.#batch.length) await this.#endBatch();
-      if (this.#attempts.length === 0) await this.#fillBatch(jobs);
-      const running = (this.#batch[this.#attempts.length] as RunInstance).attempt(request, restrictions);
-      this.#attempts.push(running);
+      if (this.#runs.length === this.#batch.length) await this.#endBatch();
+      if (this.#runs.length === 0) await this.#fillBatch(jobs);
+      const running = (this.#batch[this.#runs.length] as RunInstance).run(request);
+      this.#runs.push(running);
       return { running };
     });
     this.#turn = begun.catch(() => undefined);
@@ -104,8 +99,8 @@ export class SeriesRunner {
   }
 
   async #endBatch(): Promise<void> {
-    await Promise.allSettled(this.#attempts);
+    await Promise.allSettled(this.#runs);
     await Promise.all(this.#batch.map((instance) => instance.close()));
-    [this.#batch, this.#attempts] = [[], []];
+    [this.#batch, this.#runs] = [[], []];
   }
 }

@@ -5,8 +5,7 @@ import { ChaosError } from '../errors.ts';
 import type { Environment } from '../runner/environment/environment.ts';
 import type { FaultPlan } from '../runner/nemesis/interface/fault-plan.ts';
 import type { Output } from '../runner/run/output/progress.ts';
-import type { Attempt, Restrictions } from '../runner/run/repeat-run.ts';
-import { attemptExperiment, type RunExtensions } from '../runner/run/run-experiment.ts';
+import { executeExperiment, type RunExtensions, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { checkExperiment } from '../runner/run/setup/check-experiment.ts';
 import type { Experiment } from '../runner/run/setup/experiment.ts';
 import { recoverRun } from '../runner/run/recover-run.ts';
@@ -50,7 +49,7 @@ export type TestFacts = Partial<Pick<TestDefinition, 'name' | 'seed' | 'ssh' | '
 export interface RunInstance {
   /** Rejects if the test cannot be loaded, or has a mistake. */
   readonly facts: Promise<TestFacts>;
-  attempt(request: RunRequest, restrictions: Restrictions): Promise<Attempt>;
+  run(request: RunRequest): Promise<RunOutcome>;
   /** Ends the instance, and kills it if it has not exited after `timeoutMs`. */
   close(timeoutMs?: number): Promise<void>;
 }
@@ -63,10 +62,7 @@ export function ownInstance(
   hooks: RunExtensions = {},
 ): RunInstance {
   const { test, settings, stored, commandFor } = series;
-  const attempt: RunInstance['attempt'] = async (
-    { seed, plan, showsProgress, ofShrinking, abandoned },
-    restrictions,
-  ) => {
+  const run: RunInstance['run'] = async ({ seed, plan, showsProgress, ofShrinking, abandoned }) => {
     const extensions = { ...(await extensionsOf(test)), ...hooks };
     if (abandoned !== undefined) return await recoverRun(abandoned, test && workloadOf(test), extensions);
     const plain = await experimentOf(series, seed, plan);
@@ -84,13 +80,13 @@ export function ownInstance(
       signal,
       ...(showsProgress && { output }),
     };
-    return await attemptExperiment(experiment, options, restrictions, extensions);
+    return await executeExperiment(experiment, options, extensions);
   };
   const facts = experimentOf(series, settings.seed ?? 0, stored).then(({ name, concurrency }) => ({
     ...definedOf({ name: test && name, seed: test?.seed, ssh: test?.ssh }),
     ...(typeof test?.client === 'function' && { concurrency }),
   }));
-  return { facts, attempt, close: () => Promise.resolve() };
+  return { facts, run, close: () => Promise.resolve() };
 }
 
 /**

@@ -42,13 +42,17 @@ const calls: Calls = {
     for (const signal of SIGNALS) process.on(signal, () => heard.add(signal) && send({ signal }));
     return await own.facts;
   },
-  async attempt(request, restrictions) {
-    const attempt = await (own as RunInstance).attempt(request, restrictions);
-    const { outcome, error, ...facts } = { error: undefined, ...attempt };
-    // The test's own exit hooks may depend on the code, for example to keep the logs of a failed run.
-    process.exitCode = outcome === undefined ? EXIT.crash : exitCodeOf(outcome.results.verdict);
-    if (crash !== undefined && outcome?.results.verdict !== 'invalid') throw crash;
-    return [facts, outcome ? { experiment: outcome.experiment, results: outcome.results } : toSent(error)];
+  async run(request) {
+    // The test's own exit hooks may depend on the exit code, for example to keep the logs of a failed run.
+    const { folder, experiment, results } = await (own as RunInstance)
+      .run(request)
+      .catch((error: unknown) => {
+        process.exitCode = EXIT.crash;
+        throw crash ?? error;
+      });
+    process.exitCode = exitCodeOf(results.verdict);
+    if (crash !== undefined && results.verdict !== 'invalid') throw crash;
+    return [folder.path, { experiment, results }];
   },
 };
 

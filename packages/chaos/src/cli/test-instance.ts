@@ -9,7 +9,6 @@ import { Child } from '../runner/environment/process/child.ts';
 import { atProcessEnd } from '../runner/environment/process/cleanup/process-end.ts';
 import { NO_VERDICT } from '../runner/run/exit-codes.ts';
 import type { Output } from '../runner/run/output/progress.ts';
-import type { AttemptFacts, Restrictions } from '../runner/run/repeat-run.ts';
 import { storedOutcome, type RunOutcome } from '../runner/run/run-experiment.ts';
 import { unlessAborted } from '../util/unless-aborted.ts';
 import type { RunInstance, RunRequest, Series, TestFacts } from './series.ts';
@@ -23,10 +22,7 @@ export interface SentError {
 /** The calls that the process answers. */
 export interface Calls {
   load(source: Pick<Series, 'file' | 'settings' | 'stored'>, isTerminal: boolean): Promise<TestFacts>;
-  attempt(
-    request: RunRequest,
-    restrictions: Restrictions,
-  ): Promise<[AttemptFacts, SentError | Pick<RunOutcome, 'experiment' | 'results'>]>;
+  run(request: RunRequest): Promise<[directory: string, Pick<RunOutcome, 'experiment' | 'results'>]>;
 }
 
 export type ToInstance =
@@ -75,11 +71,7 @@ export function startInstance(series: Series, output: Output, signal: AbortSigna
     }) as ReturnType<Calls[Name]>;
   return {
     facts: unlessAborted(call('load', { file, settings, stored }, output.isTerminal), signal),
-    attempt: async (request, restrictions) => {
-      const [facts, end] = await call('attempt', request, { ...restrictions, isReused: false });
-      if ('error' in end) return { ...facts, error: toError(end) };
-      return { ...facts, outcome: storedOutcome(facts.directory as string, end) };
-    },
+    run: async (request) => storedOutcome(...(await call('run', request))),
     close: async (timeoutMs = EXIT_TIMEOUT_MS) => {
       isClosed = true;
       signal.removeEventListener('abort', interrupt);

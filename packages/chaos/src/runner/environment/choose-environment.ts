@@ -61,8 +61,6 @@ const optionsSchema = z.strictObject({
   firstPort: OPTIONAL.number,
   keepData: OPTIONAL.flag,
   facilities: OPTIONAL.object,
-  withheld: OPTIONAL.object,
-  awaited: OPTIONAL.object,
   onWaiting: OPTIONAL.function,
   signal: OPTIONAL.object,
   startTimeoutMs: OPTIONAL.number,

@@ -218,13 +218,6 @@ export interface EnvironmentOptions {
   readonly startTimeoutMs?: number;
   /** What the planned faults need. Default: nothing. */
   readonly facilities?: readonly Facility[];
-  /**
-   * @internal The aids that the nodes must not get, because the system does not work with them. This also covers aids
-   * that would be provided without being listed in `facilities`.
-   */
-  readonly withheld?: readonly Aid[];
-  /** @internal The services that the start must wait for, because they were in `lateSetUps` in an earlier run. */
-  readonly awaited?: readonly string[];
   /** The size of each node's disk, with the facility `disk`. Only what is written takes space. Default 4096. */
   readonly diskMegabytes?: number;
 }
@@ -274,11 +267,6 @@ export interface Environment {
    * resolved.
    */
   readonly caveats?: readonly Caveat[];
-  /**
-   * @internal The services that were assumed to keep running, but finished during the workload. Known once `stop` has
-   * resolved.
-   */
-  readonly lateSetUps?: readonly string[];
   /** @internal Whether the nodes were started with clocks that can be set. Known once `stop` has resolved. */
   readonly hasReplacedClocks?: boolean;
   /**

@@ -1,6 +1,6 @@
 /**
- * The things that the runner may have to infer. `docs/reference/chaos-verdicts.md` lists, for each, the declaration
- * that makes the inference unnecessary.
+ * The questions that only the user can answer. `docs/reference/chaos-verdicts.md` lists the declaration that answers
+ * each. `without_outages` and `late_set_up` occur only in stored runs of earlier releases.
  */
 export const ASSUMPTION_CODES = [
   'late_work',
@@ -13,15 +13,17 @@ export const ASSUMPTION_CODES = [
 ] as const;
 
 /**
- * Something that the runner inferred because the test did not declare it. The verdict `valid` holds only if the
- * assumption is true.
+ * A question that a run has raised, and that its test does not answer. It makes the run inconclusive. With
+ * `strict: false`, the runner assumes the answer that favours the system instead.
  */
 export interface Assumption {
   readonly code: (typeof ASSUMPTION_CODES)[number];
-  /** What the runner saw, and how it interpreted that. */
+  /** What the runner saw, and what it cannot tell. */
   readonly message: string;
-  /** What the test can declare so that the assumption is not needed. */
+  /** What the test can declare to answer the question. */
   readonly remedy: string;
+  /** @internal The violations that the runner itself may have caused. A run that has only these is inconclusive. */
+  readonly excuses?: 'an outage' | 'any violation' | undefined;
 }
 
 export function describeAssumption({ message, remedy }: Assumption): string {

@@ -1,4 +1,7 @@
-/** Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. */
+/**
+ * Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. `needs_operator` and
+ * `reused_test` occur only in stored runs of earlier releases.
+ */
 export const REASON_CODES = [
   'violation',
   'too_few_operations',

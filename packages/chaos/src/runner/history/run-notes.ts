@@ -35,6 +35,8 @@ export interface RunStart {
   readonly reads: readonly string[];
   /** For each function, the result that means that a write changed nothing. */
   readonly refusals: Readonly<Record<string, Json>>;
+  /** @internal Set if the test declares `refusals`, so that no other result is a refusal. */
+  readonly hasAllRefusals?: boolean;
   /** @internal False if the generator is that of a built-in workload. */
   readonly hasOwnGenerator: boolean;
   /** @internal Missing if the run is not thorough and its test lists its faults, or has none. */
@@ -56,7 +58,7 @@ export interface RunStart {
   /** How long the system may take to recover after the last fault. */
   readonly recoveryMs: number;
   readonly waived: readonly Rule[];
-  /** Set if an assumption makes the run inconclusive. */
+  /** Set if an open question makes the run inconclusive. */
   readonly strict?: boolean;
 }
 
@@ -72,7 +74,7 @@ export interface RunEnd {
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles: readonly string[];
   readonly troubleCodes: readonly ReasonCode[];
-  /** What the runner assumed during the run. Missing if it assumed nothing. */
+  /** The open questions that came up during the run. Missing if there were none. */
   readonly assumptions?: readonly Assumption[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;

@@ -60,6 +60,7 @@ const runStart = z.looseObject({
   options: z.record(z.string(), z.json()).optional(),
   reads: texts,
   refusals: z.record(z.string(), z.json()).optional(),
+  hasAllRefusals: z.boolean().optional(),
   nodes: texts,
   leadership: z.enum(['elected', 'fixed', 'none']),
   spared: texts.optional(),
@@ -83,7 +84,14 @@ const runEnd = z.looseObject({
   troubles: texts,
   troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
   assumptions: z
-    .array(z.object({ code: z.enum(ASSUMPTION_CODES), message: z.string(), remedy: z.string() }))
+    .array(
+      z.object({
+        code: z.enum(ASSUMPTION_CODES),
+        message: z.string(),
+        remedy: z.string(),
+        excuses: z.enum(['an outage', 'any violation']).optional(),
+      }),
+    )
     .optional(),
   wasStopped: z.boolean(),
   thoroughEffects: texts.optional(),

@@ -1,6 +1,11 @@
 import { describeAssumption } from '../history/assumption.ts';
 import { allChecks, describeCounts } from '../verdict/all-checks.ts';
-import { describeEdges, describeIsolation, describeViolation } from '../verdict/describe-findings.ts';
+import {
+  assumedIn,
+  describeEdges,
+  describeIsolation,
+  describeViolation,
+} from '../verdict/describe-findings.ts';
 import type { CheckReport, Crash } from '../verdict/results.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 import { ownCommand } from '../../util/own-command.ts';
@@ -32,7 +37,7 @@ export function renderJunit(runs: readonly FinishedRun[], error?: string): strin
         ...details.map((detail) => `  ${detail}`),
       ]);
     const waived = results.waived?.map((rule) => `Waived: ${rule}`) ?? [];
-    const assumed = results.assumptions?.map((one) => `Assumed: ${describeAssumption(one)}`) ?? [];
+    const assumed = assumedIn(results).map((one) => `Assumed: ${describeAssumption(one)}`);
     const output = [...assumed, ...waived, ...findings, `Folder: ${folder.path}`, ...again];
     return suite(`${experiment.name}, seed ${experiment.seed}`, cases, output);
   });

@@ -1,5 +1,5 @@
 import { allChecks, describeCounts } from '../verdict/all-checks.ts';
-import { describeIsolation, explainReasons, type Finding } from '../verdict/describe-findings.ts';
+import { assumedIn, describeIsolation, explainReasons, type Finding } from '../verdict/describe-findings.ts';
 import { describeCrash, quoteCrash } from '../verdict/rules/crashes.ts';
 import { firstFew, type FinishedRun } from './finished-run.ts';
 import { ownCommand } from '../../util/own-command.ts';
@@ -38,7 +38,7 @@ function details({ folder, experiment, results }: FinishedRun): string[] {
   const untested = results.exposure?.notExercised ?? [];
   const facts = [
     ...explainReasons(firstFew(results.reasons), all).map(item),
-    ...(results.assumptions ?? []).map(
+    ...assumedIn(results).map(
       ({ message, remedy }) => `Assumed: ${item({ line: message, details: [remedy] })}`,
     ),
     ...all.flatMap(describeIsolation).map((finding) => `${finding.label}: ${item(finding)}`),

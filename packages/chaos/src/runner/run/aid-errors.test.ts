@@ -4,9 +4,10 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
+import type { Environment } from '../environment/environment.ts';
 import { lastLines } from '../environment/process/exits/log-tail.ts';
-import { fatalErrorsOf, quoteAidError } from './aid-errors.ts';
-import type { RunOutcome } from './run-experiment.ts';
+import { faultOf, recordedView } from '../view/view-of.test.support.ts';
+import { AidErrors } from './aid-errors.ts';
 
 interface Story {
   /** The output of an earlier process of the node, which the runner stopped. */
@@ -21,15 +22,16 @@ function blamesDisk({ earlier = 'listening', crashes, fault = 'power-loss' }: St
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'n1.log');
   writeFileSync(file, `${[earlier, ...crashes].join('\n')}\n`);
-  const outcome = {
-    experiment: { nodes: ['n1'] },
-    folder: { logFile: () => file, history: () => [] },
-    results: {
-      faults: { windows: [{ kind: fault, status: 'installed', from: 1 }] },
-      crashes: crashes.map((output) => ({ node: 'n1', description: '', time: 2, log: lastLines(output) })),
-    },
-  } as unknown as RunOutcome;
-  return quoteAidError('disk', fatalErrorsOf(outcome, true)) !== undefined;
+  const { view, at } = recordedView();
+  const errors = new AidErrors(at(0));
+  at(0).invoke(0, { f: 'add', key: '', value: 1 }, 'n1');
+  at(0).complete(0, { type: 'ok' });
+  at(1).startFault(faultOf({ effects: fault === 'kill' ? ['stops'] : ['stops', 'loses-unsynced-data'] }));
+  for (const output of crashes)
+    at(2).note({ kind: 'crash', node: 'n1', description: '', log: lastLines(output) });
+  const environment = { system: {}, disks: { wereMade: true }, nodes: [{ id: 'n1' }], logFile: () => file };
+  const run = { view, hasDefaultFaults: true, neverUp: [], startFailure: undefined };
+  return errors.find({ ...run, environment: environment as unknown as Environment }) !== undefined;
 }
 
 const RENAME = "EXDEV: cross-device link not permitted, rename '/tmp/a' -> 'a'";

@@ -1,85 +1,182 @@
-// Recognizes the errors in a node's log that only the runner's disk or clock causes. A program may log such an error
-// and continue. So the error counts only if it has ended a process or a thread, or if operations kept failing with it.
-import type { Aid } from '../environment/environment.ts';
-import { readEnd, withError } from '../environment/process/exits/log-tail.ts';
+// Recognizes the errors that only the runner's disk or clock causes. A program may log such an error and continue. So
+// the error counts only if it has ended a process or a thread, or if operations kept failing with it.
+import { ChaosError, messageOf } from '../../errors.ts';
+import type { Aid, Environment } from '../environment/environment.ts';
+import { readEnd, readLastLines, withError } from '../environment/process/exits/log-tail.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { Effect } from '../history/effects.ts';
 import { hasEffect } from '../history/fault-record.ts';
-import { hasWrongAnswer } from '../verdict/all-checks.ts';
+import type { Recorder } from '../history/recorder.ts';
 import type { Crash } from '../verdict/results.ts';
+import { findCrashes } from '../verdict/rules/crashes.ts';
+import type { RunView } from '../view/run-view.ts';
 import { isFatalLine, isWarning, type ExitContext } from './fatal-line.ts';
-import type { RunOutcome } from './run-experiment.ts';
 
-const ERRORS: Readonly<Record<Aid, RegExp>> = {
-  disk: /\b(?:EXDEV|ENOSPC|AtomicMoveNotSupportedException)\b|cross-device link|no space left on device/i,
-  // libfaketime makes the deadline of Python's sleep invalid. A child process with Node.js's permission model inherits
-  // the runner's clock module, but may not read it.
-  clock: /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|resource: '.*wall-clock-shim\.cjs'/,
+const OTHER_DEVICE = /\b(?:EXDEV|AtomicMoveNotSupportedException)\b|cross-device link/i;
+const NO_SPACE = /\bENOSPC\b|no space left on device/i;
+/**
+ * libfaketime makes the deadline of Python's sleep invalid. A child process with Node.js's permission model inherits
+ * the runner's clock module, but may not read it.
+ */
+const OF_CLOCK = /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|resource: '.*wall-clock-shim\.cjs'/;
+
+const ERRORS: readonly (readonly [Aid, RegExp])[] = [
+  ['disk', OTHER_DEVICE],
+  ['disk', NO_SPACE],
+  ['clock', OF_CLOCK],
+];
+
+const NAMES: Readonly<Record<Aid, string>> = {
+  disk: "the runner's disk (a separate filesystem for the data)",
+  clock: "the runner's clock (libfaketime, or a module for Node.js)",
 };
 
 const RESTARTING: readonly Effect[] = ['stops', 'restarts', 'shuts-down'];
+const QUOTE_LENGTH = 400;
 
 /** How Python, Java, Ruby and Rust report the end of a thread. Python names the error after its trace, and Java before. */
 const THREAD_END =
   /(?:^Exception in thread |terminated with exception|panicked at ).*\n(?:Traceback.*\n(?:[ \t].*\n)*.*|(?:(?:[ \t]|Caused by: ).*\n?)+|.*)/gm;
 
-/** Returns the line that contains an error caused by the aid, from the first of these texts that has such an error. */
-export function quoteAidError(aid: Aid, texts: readonly string[]): string | undefined {
-  for (const text of texts) {
-    const at = text.search(ERRORS[aid]);
-    if (at >= 0) return text.slice(text.lastIndexOf('\n', at) + 1).split('\n', 1)[0];
-  }
-  return undefined;
+/** What is known of a run whose nodes have stopped. */
+interface EndedRun {
+  readonly environment: Environment;
+  readonly view: RunView;
+  readonly hasDefaultFaults: boolean;
+  readonly neverUp: readonly string[];
+  /** The error that ended the run while the system started. */
+  readonly startFailure: unknown;
 }
+
+/** Texts that may contain the error of an aid, and the violations that such an error would explain. */
+type Evidence = readonly [texts: readonly string[], excuses: NonNullable<Assumption['excuses']>];
 
 /**
- * The errors that can explain the failure of a run. If the system has accepted writes and then given a wrong answer, an
- * error that merely stops the system does not explain that answer.
+ * The aids that the nodes had. A program that declares `runtime: 'node'` gets the module that controls its clock
+ * whichever faults the run has, so that module is not listed.
  */
-export function fatalErrorsOf(outcome: RunOutcome, hasWritten: boolean): string[] {
-  const { folder, results } = outcome;
-  const logs = logsOf(outcome);
-  const lasting = lastingErrorsOf(folder);
-  if (!hasWritten) return [...lasting, ...logs];
-  const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
-  const crash = results.crashes?.find(({ isAtStart }) => !isAtStart);
-  if (crash !== undefined) return hasWrongAnswer(results) ? [] : [fatalErrorOf(crash, outcome)];
-  return hasWrongAnswer(results) ? ofThreads : [...ofThreads, ...lasting];
+export function aidsOf({ disks, hasReplacedClocks, system }: Environment): Aid[] {
+  const has = { disk: disks?.wereMade, clock: hasReplacedClocks === true && system.runtime !== 'node' };
+  return (['disk', 'clock'] as const).filter((aid) => has[aid] === true);
 }
 
-/** The logs of the nodes, without the lines that mention an error of the runner's disk only as a warning. */
-export function logsOf({ folder, experiment }: RunOutcome): string[] {
-  const isKept = (line: string): boolean => !(ERRORS.disk.test(line) && isWarning(line));
-  return experiment.nodes.map((node) =>
-    readEnd(folder.logFile(node), 0).split('\n').filter(isKept).join('\n'),
-  );
+/** Each aid has the same name as the group of faults that need it. */
+export function remedyOfAid(aid: Aid, hasDefaultFaults: boolean): string {
+  return hasDefaultFaults
+    ? `To test without it, and so without the ${aid} faults, give the test \`nemesis: nemesis({ except: ['${aid}'] })\`.`
+    : `To test without it, remove the faults that need that ${aid} from the test's \`nemesis\`.`;
 }
 
-function fatalErrorOf(crash: Crash, outcome: RunOutcome): string {
-  return withError(crash.log, 2)
-    .filter((line) => !ERRORS.disk.test(line) || isFatalLine(line, crash.log, contextOf(crash, outcome)))
+/** Looks for direct evidence that an aid has broken the program. */
+export class AidErrors {
+  /** By node and function: the error of the latest operation, which is empty if that operation had none. */
+  readonly #lasting = new Map<string, string>();
+
+  constructor(recorder: Recorder) {
+    recorder.subscribe((event) => {
+      if (event.process !== 'nemesis' && event.type !== 'invoke')
+        this.#lasting.set(`${event.node} ${event.f}`, event.error ?? '');
+    });
+  }
+
+  /** The open question that the first such error raises, if there is one. */
+  find(run: EndedRun): Assumption | undefined {
+    const { hasDefaultFaults } = run;
+    const aids = aidsOf(run.environment);
+    if (aids.length === 0) return undefined;
+    // A test that chooses its faults may fill the disk on purpose.
+    const errors = ERRORS.filter(
+      ([aid, error]) => aids.includes(aid) && (hasDefaultFaults || error !== NO_SPACE),
+    );
+    for (const [texts, excuses] of this.#evidenceOf(run))
+      for (const [aid, error] of errors) {
+        const quote = quoteError(error, texts);
+        if (quote === undefined) continue;
+        const larger =
+          error === NO_SPACE ? ' If the system only needs more space, raise `diskSize` instead.' : '';
+        return {
+          code: 'without_aid',
+          message: `The system failed with an error that ${NAMES[aid]} causes: "${quote}".`,
+          remedy: remedyOfAid(aid, hasDefaultFaults) + larger,
+          excuses,
+        };
+      }
+    return undefined;
+  }
+
+  /**
+   * If the system has accepted writes and then given a wrong answer, an error that merely stops the system does not
+   * explain that answer. Only the end of a thread does, since the process then continues without a part of itself.
+   */
+  #evidenceOf({ environment, view, neverUp, startFailure }: EndedRun): Evidence[] {
+    const logs = environment.nodes.map(({ id }) => withoutWarnings(readEnd(environment.logFile(id), 0)));
+    const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
+    if (startFailure !== undefined) return [[[errorOfStart(startFailure), ...ofThreads], 'any violation']];
+    const { service, succeeded, phases } = view;
+    if (!phases.has('main')) return [];
+    const lasting = [...this.#lasting.values()];
+    if (service.hasWrites ? !service.hasAnsweredWrite : succeeded === 0)
+      return [[[...lasting, ...logs], 'any violation']];
+    const crash = findCrashes(view).find(({ isAtStart }) => !isAtStart);
+    if (crash !== undefined) return [[[fatalErrorOf(crash, view, environment)], 'an outage']];
+    const ofAbsent = neverUp.map((node) => errorIn(readLastLines(environment.logFile(node))));
+    return [
+      [ofThreads, 'any violation'],
+      [[...lasting, ...ofAbsent], 'an outage'],
+    ];
+  }
+}
+
+/** The line with the error, from the first of these texts that has one. */
+function quoteError(error: RegExp, texts: readonly string[]): string | undefined {
+  const text = texts.find((one) => error.test(one));
+  const line = text?.slice(text.lastIndexOf('\n', text.search(error)) + 1).split('\n', 1)[0];
+  return line?.trim().slice(0, QUOTE_LENGTH);
+}
+
+function isOfDisk(line: string): boolean {
+  return OTHER_DEVICE.test(line) || NO_SPACE.test(line);
+}
+
+/** Removes the lines that mention an error of the runner's disk only as a warning. */
+function withoutWarnings(log: string): string {
+  return log
+    .split('\n')
+    .filter((line) => !(isOfDisk(line) && isWarning(line)))
     .join('\n');
 }
 
-function contextOf({ node, time }: Crash, { folder, results }: RunOutcome): ExitContext {
-  const { crashes = [], exits = [], faults } = results;
-  const before = faults.windows.filter(({ status, from }) => status !== 'skipped' && from <= time);
-  const all = [...crashes, ...exits].filter((exit) => exit.node === node);
+/** The error that ended a process, without the errors that the process logged before and survived. */
+function errorIn(lines: readonly string[]): string {
+  const clockErrors = OF_CLOCK.test(lines.join('\n')) ? lines : [];
+  return withoutWarnings(
+    [...withError(lines, 2), ...clockErrors.filter((line) => !isOfDisk(line))].join('\n'),
+  );
+}
+
+/** The message of a failed start quotes the log of the node that failed, indented under its first line. */
+function errorOfStart(failure: unknown): string {
+  if (failure instanceof ChaosError && ['bad_arguments', 'bad_test'].includes(failure.code)) return '';
+  return errorIn(messageOf(failure).split(/\n(?: {2})?/));
+}
+
+function fatalErrorOf(crash: Crash, view: RunView, environment: Environment): string {
+  const context = contextOf(crash, view, readEnd(environment.logFile(crash.node), 0));
+  return withError(crash.log, 2)
+    .filter((line) => !isOfDisk(line) || isFatalLine(line, crash.log, context))
+    .join('\n');
+}
+
+function contextOf({ node, time }: Crash, view: RunView, log: string): ExitContext {
+  const before = view.faults.all.filter(({ status, from }) => status !== 'skipped' && from <= time);
+  const all = [...findCrashes(view), ...findCrashes(view, 'exit')].filter((exit) => exit.node === node);
   const isComplete = !all.some(({ description }) => description.endsWith('are not recorded'));
   const hasRestarted = before.some((fault) => RESTARTING.some((effect) => hasEffect(fault, effect)));
   return {
-    log: readEnd(folder.logFile(node), 0),
-    quotes: isComplete && hasRestarted ? all.map(({ log }) => log) : undefined,
+    log,
+    quotes: isComplete && hasRestarted ? all.map((exit) => exit.log) : undefined,
     // A run without the runner's disk has no power losses, so it would pass whether the disk or the power loss caused
     // the crash.
     hasOtherCause: before.slice(-1).some((fault) => hasEffect(fault, 'loses-unsynced-data')),
   };
-}
-
-/** The last error of each function that never succeeded again through one of the nodes. */
-function lastingErrorsOf(folder: RunOutcome['folder']): string[] {
-  const errors = new Map<string, string>();
-  for (const event of folder.history())
-    if (event.process !== 'nemesis' && event.type !== 'invoke')
-      errors.set(`${event.node} ${event.f}`, event.error ?? '');
-  return [...errors.values()];
 }

@@ -1,19 +1,18 @@
-import type { Aid, Caveat, Environment } from '../environment/environment.ts';
+import type { Caveat, Environment } from '../environment/environment.ts';
 import type { Assumption } from '../history/assumption.ts';
 import type { Reason } from '../history/reason.ts';
+import { remedyOfAid } from './aid-errors.ts';
 
-/**
- * The assumption that the system failed only because of these aids. Each aid has the same name as the group of faults
- * that need it.
- */
-export function assumptionOfAids(aids: readonly Aid[], message: string): Assumption {
-  const except = aids.map((aid) => `'${aid}'`).join(', ');
-  const remedy = `Leave those faults out with \`nemesis: nemesis({ except: [${except}] })\`, or give the test an explicit list of faults.`;
-  return { code: 'without_aid', message, remedy };
-}
-
-export function environmentAssumptions({ caveats = [] }: Environment): Assumption[] {
-  return caveats.flatMap(({ text, without }) => (without ? assumptionOfAids([without], `${text}.`) : []));
+/** One open question for each aid that the environment has turned off, because a node did not start with it. */
+export function environmentAssumptions(
+  { caveats = [] }: Environment,
+  hasDefaultFaults: boolean,
+): Assumption[] {
+  return caveats.flatMap(({ text, without }): Assumption[] =>
+    without
+      ? [{ code: 'without_aid', message: `${text}.`, remedy: remedyOfAid(without, hasDefaultFaults) }]
+      : [],
+  );
 }
 
 /** The reasons for UNKNOWN that the environment gives: it may have changed the system, or caused a violation. */

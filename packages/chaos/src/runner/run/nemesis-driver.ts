@@ -174,11 +174,7 @@ export class NemesisDriver {
     await this.#storeReached();
     warnOfUnprovedFaults(view.faults.installed);
     const isCutShort = this.#parts.missingData?.endsFaults === true;
-    if (
-      !isCutShort &&
-      !hasReason(this.#problems, 'not_recovered') &&
-      !hasReason(this.#problems, 'needs_operator')
-    ) {
+    if (!isCutShort && !hasReason(this.#problems, 'not_recovered')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
       await untilView(() => !this.#lacksOperations(), Infinity, end);
     }

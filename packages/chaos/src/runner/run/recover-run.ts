@@ -2,8 +2,7 @@ import type { Reason } from '../history/reason.ts';
 import { storeTroubles } from '../history/troubles.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
 import type { Workload } from '../workloads/workload.ts';
-import type { Attempt } from './repeat-run.ts';
-import { storedOutcome } from './run-experiment.ts';
+import { storedOutcome, type RunOutcome } from './run-experiment.ts';
 import { checkFolder } from './storing/analyze.ts';
 import { reasonOfFailure, storeResults, type SystemChecks } from './storing/check-and-report.ts';
 import { RunFolder } from './storing/run-folder.ts';
@@ -18,7 +17,7 @@ export async function recoverRun(
   { directory, why }: { readonly directory: string; readonly why: string },
   workload: Workload | undefined,
   checks: SystemChecks,
-): Promise<Attempt> {
+): Promise<RunOutcome> {
   const folder = new RunFolder(directory);
   const record = JSON.parse(await folder.readText('experiment')) as ExperimentRecord;
   const troubles = storeTroubles([reasonOfFailure(why)]);
@@ -31,6 +30,5 @@ export async function recoverRun(
       ? found
       : { ...found, verdict: 'invalid', causes, reasons: causes.map(({ message }) => message) };
   await storeResults(folder, records, results);
-  const outcome = storedOutcome(directory, { experiment: records.experiment, results });
-  return { directory, aids: [], lateSetUps: [], hasServed: true, hasWritten: true, outcome };
+  return storedOutcome(directory, { experiment: records.experiment, results });
 }

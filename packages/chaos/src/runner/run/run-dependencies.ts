@@ -16,15 +16,11 @@ export type RunObserver = (
 
 export interface RunDependencies {
   readonly observer: RunObserver | undefined;
-  /** Set if the run must fail before its first fault in case the system does not serve requests. */
-  readonly mustServe: boolean;
   readonly environment: Environment;
   readonly groups: Groups;
   readonly guard: CallGuard;
   readonly check: HistoryCheck;
   readonly stopAtFirstViolation: boolean;
-  /** Whether a write that stays missing ends the faults. */
-  readonly stopsAtMissingWrite: boolean;
   readonly policy: Policy;
   /** How many operations must succeed, unless the generator decides how many there are. */
   readonly minOperations: number;

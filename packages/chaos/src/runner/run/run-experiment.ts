@@ -6,22 +6,21 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
-import { definedOf } from '../../util/defined-of.ts';
 import { printableOutput, type Output } from '../../util/printable-output.ts';
 import { anchorNow, toIso } from '../../util/temporal.ts';
 import { checkOptions, expecting, OPTIONAL, type FieldsOf } from '../../util/parse-definition.ts';
 import { VERSION } from '../../version.ts';
-import type { Aid, Environment } from '../environment/environment.ts';
+import type { Environment } from '../environment/environment.ts';
 import type { HistoryEvent } from '../history/event.ts';
-import { INTERRUPTED, type Reason } from '../history/reason.ts';
+import { INTERRUPTED } from '../history/reason.ts';
 import { storeTroubles } from '../history/troubles.ts';
 import { policyOf, type Policy } from '../nemesis/interface/policy.ts';
 import { HistoryCheck } from '../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../verdict/results.ts';
-import { builtInOptions } from '../workloads/built-in.ts';
 import { resolveWorkload } from '../workloads/resolve-workload.ts';
+import type { Workload } from '../workloads/workload.ts';
+import { aidsOf } from './aid-errors.ts';
 import { planGroups, type SystemGroup } from './load/plan-groups.ts';
-import { runAndRepeat, type Attempt, type AttemptFacts, type Restrictions } from './repeat-run.ts';
 import type { RunObserver } from './run-dependencies.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
 import { CallGuard } from './setup/call-guard.ts';
@@ -88,27 +87,6 @@ export interface RunExtensions extends SystemChecks {
 
 const CALL_TIMEOUT_MS = 60_000;
 
-const REUSED_TEST: Reason = {
-  code: 'reused_test',
-  message:
-    'a violation may be due to state that the test has kept from the first run; run the test file with seaworthy-chaos, or follow the advice under "Assumed" so that the test runs only once',
-};
-
-/** The general runner behind the public `runExperiment`, which documents it. */
-export async function executeExperiment(
-  experiment: Experiment,
-  options: RunOptions,
-  extensions: RunExtensions = {},
-): Promise<RunOutcome> {
-  checkOptions('runExperiment', runOptions, options);
-  checkExperiment(experiment);
-  const printing = { ...options, ...(options.output && { output: printableOutput(options.output) }) };
-  return await runAndRepeat(
-    (restrictions) => attemptExperiment(experiment, printing, restrictions, extensions),
-    printing,
-  );
-}
-
 /** The outcome of a run that another process has performed. */
 export function storedOutcome(
   directory: string,
@@ -124,38 +102,40 @@ export function storedOutcome(
   };
 }
 
-/** Performs one run on one cluster. An error is returned as part of the result instead of being thrown. */
-export async function attemptExperiment(
+/** The general runner behind the public `runExperiment`, which documents it. */
+export async function executeExperiment(
   experiment: Experiment,
   options: RunOptions,
-  restrictions: Restrictions,
-  extensions: RunExtensions,
-): Promise<Attempt> {
-  const facts: AttemptFacts = { aids: [], lateSetUps: [], hasServed: false, hasWritten: false };
-  return await runOnce(experiment, options, restrictions, extensions, facts).then(
-    (outcome) => ({ ...facts, outcome }),
-    (error: unknown) => ({ ...facts, error }),
-  );
+  extensions: RunExtensions = {},
+): Promise<RunOutcome> {
+  checkOptions('runExperiment', runOptions, options);
+  checkExperiment(experiment);
+  const printing = { ...options, ...(options.output && { output: printableOutput(options.output) }) };
+  const prepared = await prepareRun(experiment, printing, extensions);
+  const { record, errors } = await performRun(prepared, printing, extensions.failure);
+  return await finishRun(prepared, record, errors, extensions, printing.output);
 }
 
-async function runOnce(
+/** A run whose folder and environment exist, and whose nodes have not started. */
+interface PreparedRun {
+  readonly run: Run;
+  readonly folder: RunFolder;
+  /** As the experiment has made it, without the deadlines for its calls. */
+  readonly made: Environment;
+  readonly environment: Environment;
+  readonly workload: Workload | undefined;
+  readonly check: HistoryCheck;
+  readonly policy: Policy;
+  readonly record: ExperimentRecord;
+}
+
+async function prepareRun(
   experiment: Experiment,
   options: RunOptions,
-  {
-    afterOutage,
-    assumptions,
-    withheld,
-    awaited,
-    hasLateWrites = false,
-    mustServe = false,
-    isReused = false,
-    unexplained,
-  }: Restrictions,
-  { observer, planGroup, checkLogs, runCheckers, failure, onViolation }: RunExtensions,
-  facts: AttemptFacts,
-): Promise<RunOutcome> {
+  { observer, planGroup, failure, onViolation }: RunExtensions,
+): Promise<PreparedRun> {
   const { callTimeoutMs = CALL_TIMEOUT_MS } = experiment;
-  const policy = policyOfRun(experiment, afterOutage !== undefined);
+  const policy = policyOfRun(experiment);
   const workload = resolveWorkload(experiment);
   // A short `callTimeoutMs` is meant for the environment. A built-in checker must not time out on a busy machine.
   const limits = {
@@ -170,19 +150,15 @@ async function runOnce(
   const guard = new CallGuard();
   const { output, signal, stopAtFirstViolation = policy.stopsAtFirstViolation } = options;
   let onWaiting = (what: string): void => output?.write(`Waiting for ${what}.\n`);
-  const startTimeoutMs = experiment.startTimeoutMs ?? START_TIMEOUT_MS;
-  const isGiven = (facility: string): boolean => !withheld.some((aid) => aid === facility);
   const environmentOptions = {
-    startTimeoutMs,
+    startTimeoutMs: experiment.startTimeoutMs ?? START_TIMEOUT_MS,
     signal,
     onWaiting: (what: string) => onWaiting(what),
     nodes: experiment.nodes,
     runId: randomBytes(4).toString('hex'),
     directory: folder.path,
     keepData: options.keepData ?? false,
-    facilities: experiment.nemesis?.facilities?.filter(isGiven) ?? [],
-    ...(withheld.length > 0 && { withheld }),
-    ...(awaited.length > 0 && { awaited }),
+    facilities: experiment.nemesis?.facilities ?? [],
   };
   const made = await guard
     .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
@@ -197,7 +173,7 @@ async function runOnce(
   const environment = guardEnvironment(made, guard, callTimeoutMs, environmentOptions);
   // A service with replicas is several nodes.
   const nodes = made.name === 'compose' ? made.nodes.map(({ id }) => id) : experiment.nodes;
-  const plannedMinimum = minOperationsOf(experiment, systemGroup, policy);
+  const minOperations = minOperationsOf(experiment, systemGroup, policy);
   const run = new Run(
     { ...experiment, nodes },
     {
@@ -211,31 +187,37 @@ async function runOnce(
       failure,
       onViolation: onViolation && (() => onViolation(folder.path)),
       observer,
-      mustServe,
       check,
       stopAtFirstViolation,
-      stopsAtMissingWrite: stopAtFirstViolation && !hasLateWrites,
       policy,
-      minOperations: plannedMinimum,
+      minOperations,
     },
   );
-  facts.directory = folder.path;
-  run.assumptions.push(...assumptions);
-  if (unexplained !== undefined) run.runErrors.push(unexplained);
-  if (isReused && builtInOptions(groups[0].workload) === undefined) run.runErrors.push(REUSED_TEST);
   onWaiting = (what) => run.awaits(what);
+  const record = {
+    ...describe({ ...experiment, nodes }, minOperations, environment, toIso(instant)),
+    ...recordOfWorkload(workload),
+  };
+  return { run, folder, made, environment, workload, check, policy, record };
+}
+
+/**
+ * Performs the run, stops its nodes and collects their logs. Returns the final contents of `experiment.json`, and the
+ * errors of the run. None of these hides a violation. If the history cannot show one, the last error is thrown.
+ */
+async function performRun(
+  prepared: PreparedRun,
+  { command }: RunOptions,
+  failure: AbortSignal | undefined,
+): Promise<{ readonly record: ExperimentRecord; readonly errors: readonly unknown[] }> {
+  const { run, folder, made, environment, check } = prepared;
+  let { record } = prepared;
+  const errors = new Set<unknown>();
+  const note = (error: unknown): void => void errors.add(error);
   const stopStamping = stampLogs(made, run.recorder, folder);
-  // None of these errors hides a violation. If no violation is found, the run throws the last of them.
-  const errors: unknown[] = [];
-  const note = (error: unknown): void => void errors.push(error);
-  let record: ExperimentRecord | undefined;
   try {
     await folder.becomeLatest();
-    record = {
-      ...describe({ ...experiment, nodes }, plannedMinimum, environment, toIso(instant)),
-      ...recordOfWorkload(workload),
-      ...(options.command === undefined ? {} : { command: options.command(environment, folder.path) }),
-    };
+    if (command !== undefined) record = { ...record, command: command(environment, folder.path) };
     await folder.writeJson('experiment', record);
     await run.perform();
   } catch (error) {
@@ -243,59 +225,53 @@ async function runOnce(
   }
   // Some environments write their log files only as they stop, which says nothing about the times of the lines.
   stopStamping();
-  facts.hasServed = run.hasServed;
-  facts.suspicion = run.suspicion;
-  facts.hasWritten = check.view.service.hasAnsweredWrite;
-  if (policy.adaptsToSystem) facts.aids = aidsOf(made).filter(isGiven);
   const endedAtSeconds = Math.round(run.recorder.now() / 1e6) / 1e3;
-  await run.tearDown().then(() => (facts.lateSetUps = made.lateSetUps ?? []), note);
+  await run.tearDown().catch(note);
   if (failure?.aborted === true) note(failure.reason);
-  if (record === undefined || (errors.length > 0 && !run.hasEvidence)) throw errors.at(-1);
-  const laterNodes = environment.pool?.names.filter((name) => !nodes.includes(name)) ?? [];
-  for (const id of [...nodes, ...laterNodes])
+  if (run.excusedFailure !== undefined) errors.delete(run.excusedFailure);
+  if (errors.size > 0 && !run.hasEvidence) throw [...errors].at(-1);
+
+  const laterNodes = environment.pool?.names.filter((name) => !record.nodes.includes(name)) ?? [];
+  for (const id of [...record.nodes, ...laterNodes])
     await (async () => await folder.collectLog(id, environment.logFile(id)))().catch(note);
-  const { finalState: ending, minOperations } = run;
-  const isCutShort = errors.length > 0 && !check.view.phases.has('last look');
+  const isCutShort = errors.size > 0 && !check.view.phases.has('last look');
   const stoppedAtSeconds = run.stoppedAtSeconds ?? (isCutShort ? endedAtSeconds : undefined);
   const runErrors = [
-    ...[...new Set(errors)].map(reasonOfFailure),
-    ...run.runErrors.filter((reason) => reason !== INTERRUPTED || errors.length === 0),
+    ...[...errors].map(reasonOfFailure),
+    ...run.runErrors.filter((reason) => reason !== INTERRUPTED || errors.size === 0),
   ];
-  const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
-  const logCheck = checkLogs ?? made.system.checkLogs;
-  const caveats = [
-    ...run.remarks,
-    ...(environment.caveats ?? []).flatMap(({ text, without }) => (without ? [] : text)),
-  ];
-  // Do not list the clock as an aid of a Node.js program. Such a program always gets the module that controls its
-  // clock, whichever faults the run has.
-  const aids = facts.aids.filter((aid) => aid !== 'clock' || made.system.runtime !== 'node');
-  const final: ExperimentRecord = {
-    ...record,
-    ...(logCheck === undefined && { areLogsUnchecked: true }),
-    nemeses,
-    minOperations,
-    ...(runErrors.length === 0 ? {} : storeTroubles(runErrors)),
-    timeLimitSeconds,
-    ...definedOf({ afterOutage, caveats: caveats.length === 0 ? undefined : caveats }),
-    ...(laterNodes.length === 0 ? {} : { laterNodes }),
-    ...(ending === undefined ? {} : { ending }),
-    ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
-    ...(leftOut.length === 0 ? {} : { leftOut }),
-    ...(aids.length === 0 ? {} : { aids }),
-    memory: run.memory.use,
+  return {
+    record: {
+      ...record,
+      ...describeEnded(prepared),
+      ...(runErrors.length === 0 ? {} : storeTroubles(runErrors)),
+      ...(laterNodes.length === 0 ? {} : { laterNodes }),
+      ...(stoppedAtSeconds === undefined ? {} : { stoppedAtSeconds }),
+    },
+    errors: [...errors],
   };
+}
+
+/** Finishes the checks, and writes the results and the report. */
+async function finishRun(
+  { run, folder, made, workload, check }: PreparedRun,
+  record: ExperimentRecord,
+  errors: readonly unknown[],
+  { checkLogs = made.system.checkLogs, runCheckers }: RunExtensions,
+  output: Output | undefined,
+): Promise<RunOutcome> {
+  const experiment = { ...record, ...(checkLogs === undefined && { areLogsUnchecked: true }) };
   let events = run.recorder.isComplete ? run.recorder.events : undefined;
   const history = events ?? folder.history();
-  const records = { experiment: final, workload, check, history, clocks: run.monitor.clocks };
-  const results = await concludeAndStore(folder, records, { checkLogs: logCheck, runCheckers }, errors);
+  const records = { experiment, workload, check, history, clocks: run.monitor.clocks };
+  const results = await concludeAndStore(folder, records, { checkLogs, runCheckers }, errors);
   if (run.stopFailure !== undefined && results.verdict !== 'invalid') {
     output?.write(`The clean-up failed. The report of the run is ${folder.file('report')}\n`);
     throw run.stopFailure.error;
   }
   return {
     folder,
-    experiment: final,
+    experiment,
     results,
     get history() {
       return (events ??= [...history]);
@@ -303,16 +279,30 @@ async function runOnce(
   };
 }
 
-/** `needsOperator`: an earlier run has shown that the system does not recover from an outage by itself. */
-function policyOfRun({ nemesis, isOpenEnded, waive = [] }: Experiment, needsOperator: boolean): Policy {
-  const waived = waive.includes('durability') ? 'the test waives durability' : undefined;
-  const keepsMajority = needsOperator ? 'the system waits for an operator after an outage' : waived;
-  return policyOf(nemesis, { isOpenEnded, keepsMajority });
+/** The fields of `experiment.json` that are known only once the nodes have stopped. */
+function describeEnded({ run, environment, policy }: PreparedRun): Partial<ExperimentRecord> {
+  const { finalState: ending, minOperations } = run;
+  const { required: nemeses, leftOut, timeLimitSeconds } = run.faults;
+  const caveats = [
+    ...run.remarks,
+    ...(environment.caveats ?? []).flatMap(({ text, without }) => (without ? [] : text)),
+  ];
+  const aids = policy.adaptsToSystem ? aidsOf(environment) : [];
+  return {
+    nemeses,
+    minOperations,
+    timeLimitSeconds,
+    ...(caveats.length === 0 ? {} : { caveats }),
+    ...(ending === undefined ? {} : { ending }),
+    ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...(aids.length === 0 ? {} : { aids }),
+    memory: run.memory.use,
+  };
 }
 
-function aidsOf({ disks, hasReplacedClocks }: Environment): Aid[] {
-  const has = { disk: disks?.wereMade, clock: hasReplacedClocks };
-  return (['disk', 'clock'] as const).filter((aid) => has[aid] === true);
+function policyOfRun({ nemesis, isOpenEnded, waive = [] }: Experiment): Policy {
+  const keepsMajority = waive.includes('durability') ? 'the test waives durability' : undefined;
+  return policyOf(nemesis, { isOpenEnded, keepsMajority });
 }
 
 /** A run is inconclusive if less than this share of the planned operations succeeds. */

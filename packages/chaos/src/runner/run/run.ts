@@ -4,16 +4,13 @@
 // purpose and users write much of the code. The run must still end, clean up, and leave its evidence behind.
 //
 // A _test_ is what the user writes, and an _experiment_ is that test with a seed and all defaults filled in. A _series_
-// runs a test with consecutive seeds. An _attempt_ is one try at a seed, on a new cluster. Six calls lead here:
+// runs a test with consecutive seeds, each exactly once. Five calls lead here:
 //
 // 1. `runSeries` (`cli/run-command.ts`) prints each summary, shrinks a failure and returns the exit code.
 // 2. `repeatTest` (`repeat-test.ts`) loops over the seeds until a run is invalid, and writes JUnit and Markdown.
-// 3. `SeriesRunner.run` (`cli/series-runner.ts`) gives each attempt a new process that loads the test file.
-// 4. `runAndRepeat` (`repeat-run.ts`) makes another attempt if the runner itself may have caused the failure. The cause
-//    can be a fault that is too harsh for the system, a wait that was too short, or an _aid_: the special disk or clock
-//    that the runner gives a node so that it can inject faults there.
-// 5. `attemptExperiment` (`run-experiment.ts`) creates the run's folder and environment, and afterwards stores results.
-// 6. `Run.perform` goes through the phases: set-up, operations under faults, recovery, the final reads that show what
+// 3. `SeriesRunner.run` (`cli/series-runner.ts`) gives each run a new process that loads the test file.
+// 4. `executeExperiment` (`run-experiment.ts`) creates the run's folder and environment, and afterwards stores results.
+// 5. `Run.perform` goes through the phases: set-up, operations under faults, recovery, the final reads that show what
 //    survived, and the wait for all nodes to agree.
 //
 // Four invariants hold. Every observation goes into the history, so `analyze` can reach the same verdict later. Every
@@ -28,7 +25,8 @@
 // - `load/` drives the clients. Its introduction is in `workload-runner.ts`.
 // - `nemesis-driver.ts` tells the nemesis to plan and inject the faults, and stops it when the time is up.
 // - `live-check.ts` feeds the checkers during the run, and `final-reads.ts` starts the last operations.
-// - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an aid caused its failure.
+// - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an _aid_ caused its failure. The aids are the
+//   special disk and clock that the runner gives a node so that it can inject faults there.
 // - `interrupt.ts` handles Ctrl-C. `recover-run.ts` reports a run whose process died after finding a violation.
 // - `storing/` writes the run's folder, and its `analyze.ts` checks a stored run again.
 // - `output/` prints the progress line and the summary.
@@ -52,6 +50,7 @@ import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
 import type { Workload } from '../workloads/workload.ts';
+import { AidErrors } from './aid-errors.ts';
 import { callFinalCheck } from './call-final-check.ts';
 import { environmentAssumptions, environmentReasons } from './environment-reasons.ts';
 import { performFinalReads } from './final-reads.ts';
@@ -107,6 +106,8 @@ export class Run {
   finalState: FinalState | undefined;
   /** Set if the environment of a completed run failed to stop. Such a run has results even without a violation. */
   stopFailure: { readonly error: unknown } | undefined;
+  /** The error of a start that an aid has broken. Such a run has results too, which say how to do without the aid. */
+  excusedFailure: unknown;
   readonly faults: NemesisDriver;
   readonly #experiment: Experiment;
   readonly #parts: RunDependencies;
@@ -119,6 +120,7 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
+  readonly #aidErrors: AidErrors;
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
@@ -133,6 +135,7 @@ export class Run {
   readonly #neverUp = new Set<string>();
   #accepted: AcceptedWork | undefined;
   #isPerformed = false;
+  #startFailure: unknown;
   #stopObserver = (): Promise<void> => Promise.resolve();
 
   constructor(experiment: Experiment, parts: RunDependencies) {
@@ -152,6 +155,7 @@ export class Run {
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stallMonitor = new StallMonitor(this.recorder);
+    this.#aidErrors = new AidErrors(this.recorder);
     this.monitor = new ClusterMonitor({
       environment,
       recorder: this.recorder,
@@ -190,7 +194,7 @@ export class Run {
       minOperations: () => this.minOperations,
       clients: this.#clients,
       nowMs,
-      missingData: parts.stopsAtMissingWrite ? hold : undefined,
+      missingData: parts.stopAtFirstViolation ? hold : undefined,
     });
     this.recorder.subscribe((event) => {
       // The runner has already waited longer for the stalled work than the rest of the run would, so it stops here.
@@ -215,24 +219,10 @@ export class Run {
       : this.#parts.minOperations;
   }
 
-  /** Set if a missing write has ended the faults. */
-  get suspicion(): string | undefined {
-    return this.#rechecks?.suspicion;
-  }
-
-  /**
-   * Whether all nodes have come up and the system has answered a write. If the workload has no writes, a successful
-   * read counts instead.
-   */
-  get hasServed(): boolean {
-    const { service, succeeded } = this.#check.view;
-    return this.#neverUp.size === 0 && (service.hasWrites ? service.hasAnsweredWrite : succeeded > 0);
-  }
-
   /** Whether the history of a run that has failed can still prove a violation. */
   get hasEvidence(): boolean {
     const { phases, succeeded } = this.#check.view;
-    if (!phases.has('main') || (this.#parts.mustServe && !this.hasServed)) return false;
+    if (!phases.has('main')) return false;
     return this.#clients.isHistoryFaithful && (succeeded > 0 || this.#check.isViolated());
   }
 
@@ -245,7 +235,9 @@ export class Run {
     this.#progress.start();
     // Ctrl-C also reaches the programs that the set-up runs, which then fail.
     await this.#setUp().catch((error: unknown) => {
-      if (!this.#interrupted.aborted) throw error;
+      if (this.#interrupted.aborted) return;
+      this.#startFailure = error;
+      throw error;
     });
     this.#stallMonitor.start();
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
@@ -300,7 +292,7 @@ export class Run {
 
   #noteEnd(): void {
     this.runErrors.push(...environmentReasons(this.#environment));
-    this.assumptions.push(...environmentAssumptions(this.#environment));
+    this.#noteAids();
     this.#report('run_failed', ...this.#parts.guard.problems);
     const end = describeEnd(this, {
       relay: this.#environment.relay,
@@ -310,6 +302,22 @@ export class Run {
       ratePerSecond: this.#clients.isLimitedByGenerator ? undefined : this.#experiment.ratePerSecond,
     });
     this.#phase('end', 'the nodes have stopped', { end });
+  }
+
+  #noteAids(): void {
+    const [environment, hasDefaultFaults] = [this.#environment, this.#parts.policy.adaptsToSystem];
+    this.assumptions.push(...environmentAssumptions(environment, hasDefaultFaults));
+    const question = this.#aidErrors.find({
+      environment,
+      view: this.#check.view,
+      hasDefaultFaults,
+      neverUp: [...this.#neverUp],
+      startFailure: this.#startFailure,
+    });
+    if (question === undefined) return;
+    this.assumptions.push(question);
+    this.excusedFailure = this.#startFailure;
+    if (this.#startFailure !== undefined) this.#report('run_failed', messageOf(this.#startFailure));
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {
@@ -359,11 +367,6 @@ export class Run {
 
   /** Resolves when the faults are over. */
   async #injectFaults(signal: AbortSignal): Promise<void> {
-    if (this.#parts.mustServe) {
-      const { service } = this.#check.view;
-      await untilView(() => service.hasAnsweredWrite, this.#startTimeoutMs / 3, signal, this.#clients.nowMs);
-      if (!this.hasServed) throw new ChaosError('environment_failed', 'the system does not serve requests');
-    }
     const { work, problem } = await watchWork({
       environment: this.#environment,
       workload: this.#workload,
@@ -383,7 +386,6 @@ export class Run {
     if (this.faults.plansUnderLoad) await this.faults.plan();
     const hooks = { leader: () => this.monitor.leader?.node, beforeFault: () => this.#clients.expectFault() };
     this.runErrors.push(...(await this.faults.run(hooks, this.#accepted, signal)));
-    if (hasReason(this.runErrors, 'needs_operator')) this.#decided.abort();
   }
 
   async #mainPhase(): Promise<void> {
@@ -484,9 +486,10 @@ export class Run {
       nodes: this.#network.nodes,
       signal: this.#decided.signal,
     });
-    if (this.suspicion === undefined) return;
+    const suspicion = this.#rechecks?.suspicion;
+    if (suspicion === undefined) return;
     this.#checkSoFar();
-    if (!this.#isViolated) this.#report('not_recovered', this.suspicion);
+    if (!this.#isViolated) this.#report('not_recovered', suspicion);
   }
 
   async #checkConvergence(): Promise<void> {

@@ -25,7 +25,7 @@ export interface ChaosTest<Port extends string = string> {
   run(options?: Partial<RunOptions>): Promise<RunOutcome>;
   /**
    * Like `run`, but rejects unless the verdict is `valid`. The error is an `AssertionError` that contains the summary.
-   * For a valid run, it warns of each assumption.
+   * If the test says `strict: false`, it warns of each open question of a valid run.
    */
   verify(options?: Partial<RunOptions>): Promise<RunOutcome>;
 }

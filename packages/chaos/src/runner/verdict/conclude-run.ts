@@ -3,14 +3,14 @@
 //
 // A _checker_ comes with the workload and judges the system's answers. A _rule_, such as liveness, applies to every
 // workload unless the test waives it. Each gives a _report_: valid, invalid or unknown. A _reason_ says why a run is
-// not valid. A _remark_ is printed beside the verdict and never changes it. An _assumption_ is a guess that the runner
-// made in the system's favour. If the test sets `strict`, any assumption makes the run UNKNOWN.
+// not valid. A _remark_ is printed beside the verdict and never changes it. An _assumption_ is an open question
+// that only the user can answer. It makes the run UNKNOWN, unless the test says `strict: false`.
 //
 // Three invariants hold. One violation makes the run INVALID, even if an error also ended the run early. The verdict is
-// UNKNOWN instead only if the runner may have caused the violation: the system's set-up may not have finished, the test
-// may hold state from an earlier run, or the final reads came too early. A run is VALID only if every report is valid
-// and no reason remains. The verdict depends only on what the run recorded, so the command `analyze` reaches it again
-// from the stored run.
+// UNKNOWN instead only if the runner may have caused the violation: the system's set-up may not have finished, the
+// runner's disk or clock broke the program, or the final reads came too early. A run is VALID only if every report is
+// valid and no reason remains. The verdict depends only on what the run recorded, so the command `analyze` reaches it
+// again from the stored run.
 //
 // Read this file first: it combines all reports and reasons. Then read:
 //
@@ -28,7 +28,7 @@
 // - `results.ts` defines `results.json`, and `all-checks.ts` converts its older fields to reports.
 // - `check-run.ts` is the entry point for a history that a program passes to `checkRun`.
 import type { CheckerViolation } from '../checkers/checker.ts';
-import type { Assumption } from '../history/assumption.ts';
+import { describeAssumption, type Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
 import { SERVICE_RULES, toLinearizability } from './all-checks.ts';
@@ -42,7 +42,7 @@ import { remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
 import { findCrashes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
-import { assumptionOfRefusals } from './rules/liveness.ts';
+import { assumptionOfRefusals, remarkOnOperator } from './rules/liveness.ts';
 import { remarkOnRate, remarkOnStricterRules } from './rules/stricter-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnCrashes, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
@@ -85,8 +85,7 @@ export function concludeRun(findings: RunFindings): Results {
     faults: summarizeFaults(view),
   };
   for (const { fields } of further) Object.assign(facts, fields);
-  const needsOperator = hasReason(runErrors, 'needs_operator');
-  const rules = judgeRules(view, ofWorkload, needsOperator, checks.some(isInvalid));
+  const rules = judgeRules(view, ofWorkload, checks.some(isInvalid));
   const ruled = rules.map(withName);
   const own = checks.map(withName);
   const stalledAt = view.notes.find(({ kind }) => kind === 'stall')?.at;
@@ -105,14 +104,14 @@ export function concludeRun(findings: RunFindings): Results {
   const [stall] = stalls[0]?.violations ?? [];
   // The sentence of a stall already names its fault, so no faults are appended.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
-  const endedEarly = findings.wasStopped === true || needsOperator || hasReason(runErrors, 'interrupted');
+  const endedEarly = findings.wasStopped === true || hasReason(runErrors, 'interrupted');
   const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view)];
   if (!reports.some(isInvalid)) assumptions.push(...assumptionOfClocks(view, findings.requirements));
-  const { verdict, causes } = conclude(reports, own, located, [
-    ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
-    ...(run?.strict === true && !reports.some(isInvalid) ? objectTo(assumptions) : []),
-  ]);
   const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
+  const { verdict, causes } = conclude(reports, own, located, [
+    ...objectTo(assumptions, run?.strict === true, reports.filter(isInvalid), ofService),
+    ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
+  ]);
   const ofData = reports
     .filter((report) => !ofService.includes(report))
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
@@ -128,6 +127,7 @@ export function concludeRun(findings: RunFindings): Results {
     causes,
     assumptions,
     remarks: [
+      ...(verdict === 'invalid' ? remarkOnOperator(view, ofService) : []),
       ...remarkOnStaleLeaders(view),
       ...remarkOnOutages(view),
       ...remarkOnRunnerStalls(view),
@@ -176,9 +176,8 @@ function findUnknownReasons(
   }));
   const problems = [...(isTruncated(view, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
   const unknownReasons = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
-  // Nothing else needs saying about a run that was interrupted while it started.
-  if (hasReason(runErrors, 'interrupted') && view.phases.has('set-up') && !view.phases.has('main'))
-    return unknownReasons;
+  // Nothing else needs saying about a run that ended while it started.
+  if (runErrors.length > 0 && view.phases.has('set-up') && !view.phases.has('main')) return unknownReasons;
   if (hasReason(runErrors, 'flooded')) return unknownReasons;
   // If the faults ended early, a reason for each fault that was not reached would only repeat that fact.
   const reached = (kind: string): boolean => view.faults.all.some((fault) => fault.kind === kind);
@@ -195,15 +194,21 @@ function findUnknownReasons(
 }
 
 /**
- * A strict test accepts no assumption. The reason gives only their codes, because every output that shows the reasons
- * also prints the assumptions in full.
+ * The open questions that decide the verdict. If nothing is `invalid`, these are all the questions of a strict test.
+ * Otherwise they are those that could explain every violation, whether or not the test is strict.
  */
-function objectTo(assumptions: readonly Assumption[]): Reason[] {
-  const codes = [...new Set(assumptions.map(({ code }) => code))].join(', ');
-  const count = assumptions.length === 1 ? 'an assumption' : `${assumptions.length} assumptions`;
-  return codes === ''
-    ? []
-    : [{ code: 'assumption', message: `the test is strict, and the run made ${count} (${codes})` }];
+function objectTo(
+  assumptions: readonly Assumption[],
+  isStrict: boolean,
+  invalid: readonly CheckReport[],
+  ofService: readonly CheckReport[],
+): Reason[] {
+  const isOutage = invalid.every((report) => ofService.includes(report));
+  return assumptions
+    .filter(({ excuses }) =>
+      invalid.length === 0 ? isStrict : excuses === 'any violation' || (excuses === 'an outage' && isOutage),
+    )
+    .map((one) => ({ code: 'assumption', message: describeAssumption(one) }));
 }
 
 function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean): boolean {
@@ -243,17 +248,18 @@ function conclude(
       code === 'doubtful_start' ||
       invalid.every((one) => own.includes(one) && (code !== 'unsettled' || one.model === undefined)),
   );
-  const others = unknownReasons.filter((reason) => !doubts.includes(reason));
+  const questions = unknownReasons.filter(({ code }) => code === 'assumption');
+  const others = unknownReasons.filter((reason) => !doubts.includes(reason) && !questions.includes(reason));
   if (invalid.length > 0)
     return {
-      verdict: excuses.length > 0 ? 'unknown' : 'invalid',
-      causes: [...excuses, ...violations, ...others],
+      verdict: questions.length + excuses.length > 0 ? 'unknown' : 'invalid',
+      causes: [...questions, ...excuses, ...violations, ...others],
     };
   const undecided = reports
     .filter(({ verdict }) => verdict === 'unknown')
     .map(({ name, reason }): Reason => ({ code: 'undecided', message: reason ?? name }));
   // A flood of messages explains why the checks have too few operations, so the undecided checks are not listed.
-  const causes = hasReason(others, 'flooded') ? others : [...undecided, ...others];
+  const causes = [...questions, ...(hasReason(others, 'flooded') ? [] : undecided), ...others];
   return { verdict: causes.length > 0 ? 'unknown' : 'valid', causes };
 }
 

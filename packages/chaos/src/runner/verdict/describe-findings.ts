@@ -1,4 +1,7 @@
 import type { CheckerResult, CheckerViolation } from '../checkers/checker.ts';
+import type { Assumption } from '../history/assumption.ts';
+import { hasReason } from '../history/reason.ts';
+import type { Results } from './results.ts';
 
 /** A sentence, and the lines that explain it. */
 export interface Finding {
@@ -51,4 +54,9 @@ export function describeIsolation({
       details: describeEdges(one),
     })),
   ];
+}
+
+/** The open questions to print beside the reasons. If they have made the run inconclusive, they are among the reasons. */
+export function assumedIn({ assumptions = [], causes }: Results): readonly Assumption[] {
+  return hasReason(causes, 'assumption') ? [] : assumptions;
 }

@@ -98,7 +98,7 @@ export interface Results {
   readonly reasons: readonly string[];
   /** The same reasons, each with its code. */
   readonly causes?: readonly Reason[];
-  /** What the runner inferred because the test did not declare it. */
+  /** The questions that the run raised, and that its test does not answer. */
   readonly assumptions?: readonly Assumption[];
   /** Remarks that are shown with the verdict but do not change it, such as a long outage. */
   readonly remarks?: readonly string[];
@@ -212,11 +212,6 @@ export interface ExperimentRecord {
   /** Problems of the run itself, which make it inconclusive. */
   readonly troubles?: readonly string[];
   readonly troubleCodes?: readonly ReasonCode[];
-  /**
-   * Set if this run is a repetition, because the system did not recover from an outage in an earlier run. Describes
-   * what happened in that run.
-   */
-  readonly afterOutage?: string;
   /** What the environment has guessed, and where it deviated from the user's description of the system. */
   readonly caveats?: readonly string[];
   /** @internal The runner's aids, `disk` and `clock`, that the nodes had only because the default faults need them. */

@@ -34,6 +34,7 @@ export class Refusals {
   /** Set if, before any fault, a write failed through a node that afterwards answered again. */
   areFailuresUsual = false;
   readonly #declared: ReadonlyMap<string, Json>;
+  readonly #isComplete: boolean;
   readonly #servingNs: number;
   /**
    * The guessed refusal of each function. It is `false` once the function has answered `true`. It is `null` once the
@@ -47,6 +48,7 @@ export class Refusals {
 
   constructor(run: RunStart | undefined) {
     this.#declared = new Map(Object.entries(run?.refusals ?? USUAL_REFUSALS));
+    this.#isComplete = run?.hasAllRefusals === true;
     // With a built-in generator, refusals alone never count as serving, because such a generator always has writes that
     // a healthy system accepts.
     this.#servingNs = run?.hasOwnGenerator === true ? SERVING_SHARE * run.recoveryMs * 1e6 : Infinity;
@@ -59,9 +61,10 @@ export class Refusals {
 
   /**
    * Set if every write since `time` either was refused, or repeatedly got an answer that differs from its function's
-   * first answer. Any kind of refusal looks like that. The result decides only whether the run records an assumption.
+   * first answer. Any kind of refusal looks like that. The result decides only whether the run has an open question.
    */
   onlyNewAnswerSince(time: number): { readonly f: string; readonly value: Json } | undefined {
+    if (this.#isComplete) return undefined;
     const recent = [...this.#answers].filter(([, { to }]) => to >= time);
     const mayRefuse = ([f, { first, last, from, to, otherAt }]: [string, Answers]): boolean =>
       otherAt < time &&
@@ -112,6 +115,7 @@ export class Refusals {
   #isRefusal(invocation: OperationEvent, { f, value, answer }: OperationEvent): boolean {
     if (answer?.did === 'txn') return !answer.succeeded;
     if (this.#declared.has(f)) return value === this.#declared.get(f);
+    if (this.#isComplete) return false;
     if (this.#guessed.has(f)) return value === this.#guessed.get(f);
     if (value === true) this.#guessed.set(f, false);
     else if (invocation.value === null && value !== null && value !== false) this.#guessed.set(f, null);

@@ -114,14 +114,6 @@ export class RunView {
   }
 
   /**
-   * Whether the system may be waiting for an operator after its latest outage. That is ruled out if the system has
-   * already recovered from a stop of all its nodes without help.
-   */
-  get mayNeedOperator(): boolean {
-    return !this.faults.hasSurvivedTotalOutage && (this.run?.nodes.length ?? 0) > 1;
-  }
-
-  /**
    * The outcomes of the workload's operations, in total and by function. An operation that never ended counts as
    * `info`.
    */

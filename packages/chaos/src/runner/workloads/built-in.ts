@@ -3,7 +3,7 @@ import type { Workload } from './workload.ts';
 /** A symbol from the global registry, since a test file may have its own copy of this package. */
 const MARK = Symbol.for('@seaworthy/chaos.builtInChecks');
 
-interface Mark extends Pick<Workload, 'name' | 'options' | 'final' | 'generator'> {
+interface Mark extends Pick<Workload, 'name' | 'options' | 'final' | 'generator' | 'refusals'> {
   readonly checks: readonly unknown[];
 }
 
@@ -56,6 +56,14 @@ export function hasDone(workload: Workload): boolean {
   const mark = Reflect.get(workload.done, MARK) as Mark | undefined;
   if (mark === undefined || mark.generator === workload.generator) return true;
   return checksOf(workload).includes(mark.checks[0]);
+}
+
+/**
+ * Whether the test itself has set `refusals`. Those that it has inherited from a built-in workload say nothing about
+ * the functions of its own generator.
+ */
+export function declaresRefusals(workload: Workload): boolean {
+  return workload.refusals !== undefined && workload.refusals !== markOf(workload)?.refusals;
 }
 
 /** The final operations that were made together with the workload's checkers. */

@@ -76,8 +76,8 @@ export interface Workload {
    * For each function, the result which means that a write changed nothing, such as `{ cas: false }`. Such a write is
    * no evidence that the system is available.
    *
-   * By default, `false` counts as a refusal if the function also returns `true` at times. `null` counts as a refusal if
-   * the function also returns a value at times when it is called without an argument.
+   * No other result is a refusal, so `{}` declares that there are none. Without this field, a run is inconclusive if
+   * every write after the last fault gets an answer that looks like a refusal.
    */
   readonly refusals?: Readonly<Record<string, null | boolean | number | string>>;
   /**

@@ -113,8 +113,8 @@ export async function createLocalEnvironment(
   }
 }
 
-function needsLibfaketime({ system, facilities = [], withheld = [] }: EnvironmentOptions): boolean {
-  return system.runtime !== 'node' && facilities.includes('clock') && !withheld.includes('clock');
+function needsLibfaketime({ system, facilities = [] }: EnvironmentOptions): boolean {
+  return system.runtime !== 'node' && facilities.includes('clock');
 }
 
 interface LocalParts extends Pick<LocalCluster, 'network' | 'folders' | 'user' | 'preloads'> {
@@ -160,7 +160,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
       relaunch: (node) => this.kill(node).then(() => this.restart(node)),
       askClock: (node) => askClock(system, this.network.address(node)),
     };
-    const hasShim = system.runtime === 'node' && options.withheld?.includes('clock') !== true;
+    const hasShim = system.runtime === 'node';
     if (wallClockShim === undefined)
       this.#wallClocks = hasShim ? undefined : new NativeClocks(options, access);
     else

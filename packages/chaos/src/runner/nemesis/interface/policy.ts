@@ -44,8 +44,6 @@ export interface Policy {
   readonly gaps: 'short' | 'usual' | 'interval';
   /** Whether each recovery is awaited, and a fault that has missed its goal is tried again. */
   readonly awaitsRecovery: boolean;
-  /** Whether a system that accepts no writes after an optional outage may be waiting for an operator. */
-  readonly mayNeedOperator: boolean;
   /**
    * Whether the run may exceed its nominal time to finish its plan, to wait for accepted work, or to reach the minimum
    * number of operations.
@@ -56,8 +54,8 @@ export interface Policy {
   /** The default for stopping at the first violation, which the options of the run can override. */
   readonly stopsAtFirstViolation: boolean;
   /**
-   * Whether the plan of an application is based on its observed traffic, and whether the run is repeated without the
-   * runner's disk or clock if the system does not work with them.
+   * Whether the plan of an application is based on its observed traffic, and whether the nodes have the runner's disk
+   * and clock without the test having asked for them.
    */
   readonly adaptsToSystem: boolean;
   /** Why a majority of the nodes must keep running, if it must. */
@@ -90,7 +88,6 @@ export function policyOf(
     requiredHarshFaults: !mustRecover ? 'none' : isOpenEnded ? 'all' : 'quick',
     gaps: isStored || schedule === 'spread' ? 'usual' : needsGaps ? 'interval' : 'short',
     awaitsRecovery: isOpenEnded || isThorough,
-    mayNeedOperator: !mustRecover,
     extendsTime: isOpenEnded,
     endsAtLimit: isThorough && !isOpenEnded && !isStored,
     stopsAtFirstViolation: mustRecover && isDefault && choosesDuration && !isThorough && !hasInterval,

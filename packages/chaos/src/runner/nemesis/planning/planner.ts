@@ -48,7 +48,6 @@
 // | hasRepetitions        | true        | true         | true                  |
 // | hasRandomRounds       | true (3)    | true         | true                  |
 // | requiredHarshFaults   | none        | none         | none                  |
-// | mayNeedOperator       | true        | true         | true                  |
 // | stopsAtFirstViolation | false       | false        | false                 |
 // | adaptsToSystem        | true        | true         | true                  |
 // | keepsMajority (4)     | undefined   | undefined    | undefined             |

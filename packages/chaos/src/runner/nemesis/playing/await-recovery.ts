@@ -21,11 +21,15 @@ export interface ServiceRecovery {
   reportFailures?(failing: string, timeoutMs: number): Promise<void>;
 }
 
-/** Resolves to false if the system has not recovered. No further faults are then injected. */
+/**
+ * Resolves to false if the system has not recovered. No further faults are then injected. `isInDoubt`: a wait for a
+ * write has timed out in this run, so that even a run with a time limit must wait.
+ */
 export async function awaitRecovery(
   options: Pick<InjectorOptions, 'run' | 'environment' | 'signal'>,
   description: string,
   services?: ServiceRecovery,
+  isInDoubt = false,
 ): Promise<boolean> {
   const { run, signal } = options;
   if (run === undefined || run.view.run?.waived.includes('liveness') === true) return true;
@@ -35,7 +39,8 @@ export async function awaitRecovery(
   // still be pending and about to fail.
   if ((services !== undefined || wasRound) && run.view.service.hasWrites)
     await awaitWrite(run, run.idleMs / 2);
-  const failing = run.policy.awaitsRecovery || wasRound ? await findFailing(options, timeoutMs) : undefined;
+  const failing =
+    run.policy.awaitsRecovery || wasRound || isInDoubt ? await findFailing(options, timeoutMs) : undefined;
   if (failing === undefined) return (await services?.awaitWork(timeoutMs)) ?? true;
   if (signal.aborted) return false;
   if (services?.reportFailures !== undefined) await services.reportFailures(failing, timeoutMs);

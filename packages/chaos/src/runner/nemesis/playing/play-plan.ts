@@ -68,7 +68,7 @@ export async function playPlan(options: PlayerOptions): Promise<void> {
           if (activeOf(fault) === undefined) quietUntilMs = elapsedMs() + QUIET_MS;
         } else {
           await injector.stop(active, await system.awaitReaction(active));
-          if (!(await system.awaitRestart(active))) return;
+          await system.awaitRestart(active);
           const healedMs = elapsedMs();
           const serves = options.policy?.gaps === 'short' && (await system.awaitService(QUIET_MS));
           quietUntilMs = healedMs + (serves ? QUIET_IN_SERVICE_MS : (plan.gapMs ?? QUIET_MS));

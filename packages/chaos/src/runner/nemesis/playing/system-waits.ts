@@ -1,6 +1,5 @@
 // These waits let the system's speed set the pace of the player. Once a wait has timed out, it is skipped for the rest
 // of the run.
-import { formatDuration } from '../../../util/temporal.ts';
 import { reachesMajority } from '../../history/effects.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { awaitService, awaitWrite } from '../interface/await-write.ts';
@@ -58,16 +57,20 @@ export class SystemWaits {
   }
 
   /**
-   * Waits for a write before and after a fault on a majority, so that the next fault hits a system under load. If no
-   * write succeeds and the fault is optional, the plan ends, since the system may be designed to wait for an operator.
+   * Waits for a write before a fault on a majority, so that the fault hits a system under load. If none succeeds, the
+   * system must recover first, because the fault could repair it and so hide that it was stuck.
    */
   async awaitLoad(fault: FaultToPlay): Promise<boolean> {
-    const { run, policy } = this.#options;
-    if (run === undefined || !this.#awaits.load || !reachesMajority(this.#injector.faultOf(fault) ?? {}))
-      return true;
-    this.#awaits.load = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
-    const mayNeedOperator = policy?.mayNeedOperator !== false && run.view.mayNeedOperator;
-    return this.#awaits.load || fault.need === 'required' || !mayNeedOperator;
+    await this.#awaitWriteAround(fault);
+    const last = this.#options.run?.view.faults.all.findLast(({ status }) => status !== 'skipped');
+    if (this.#awaits.load || last === undefined || this.#injector.active.length > 0) return true;
+    return await awaitRecovery(this.#options, last.description, undefined, true);
+  }
+
+  async #awaitWriteAround(fault: FaultToPlay): Promise<void> {
+    const { run } = this.#options;
+    if (run !== undefined && this.#awaits.load && reachesMajority(this.#injector.faultOf(fault) ?? {}))
+      this.#awaits.load = (await awaitWrite(run, run.recoveryMs)) !== 'failed';
   }
 
   /**
@@ -95,19 +98,13 @@ export class SystemWaits {
    * Waits for restarted nodes. A server may take longer to start than the gap between two faults. Without this wait,
    * the next faults would hit a cluster that is not running yet and has no new data to lose.
    */
-  async awaitRestart({ planned, head, effects, context }: ActiveFault): Promise<boolean> {
-    const { run } = this.#options;
+  async awaitRestart({ planned, effects, context }: ActiveFault): Promise<void> {
     this.#hasRestarted ||= effects.includes('stops') || effects.includes('shuts-down');
     if (this.#awaits.restart && this.#hasRestarted && this.#injector.active.length === 0) {
       this.#hasRestarted = false;
       this.#awaits.restart = (await awaitAnswers(context)) === undefined;
     }
-    if ((await this.awaitLoad(planned)) || run === undefined) return true;
-    run.report(
-      'needs_operator',
-      `the system took no write in the ${formatDuration(run.recoveryMs)} after "${head.description}"`,
-    );
-    return false;
+    await this.#awaitWriteAround(planned);
   }
 
   /** Whether the system serves again within `timeoutMs`, with no fault in force. */
@@ -120,7 +117,8 @@ export class SystemWaits {
     if (this.#injector.active.length > 0) return true;
     this.#healed = undefined;
     const fault = { ...head, effects, plannedMs: planned.stopMs - planned.startMs };
-    return await awaitRecovery(this.#options, active.head.description, this.#services?.recoveryFrom(fault));
+    const services = this.#services?.recoveryFrom(fault);
+    return await awaitRecovery(this.#options, active.head.description, services, !this.#awaits.load);
   }
 }
 

@@ -1,4 +1,5 @@
 import { describeAssumption } from '../../history/assumption.ts';
+import { assumedIn } from '../../verdict/describe-findings.ts';
 import { describeFigures } from '../../verdict/figures.ts';
 import type { FinalState, ExperimentRecord } from '../../verdict/results.ts';
 import { h, masthead, section, verdictBadge } from '@seaworthy/porcupine/page';
@@ -26,7 +27,7 @@ export function makeHeader(model: Model, hasFigures: boolean): HTMLElement {
     ),
     others.length > 0 &&
       h('ul', { class: 'reasons' }, ...others.map((line) => h('li', {}, format.visible(line)))),
-    ...(results.assumptions ?? []).map((one) =>
+    ...assumedIn(results).map((one) =>
       h('p', { class: 'notice' }, h('strong', {}, 'Assumed: '), format.visible(describeAssumption(one))),
     ),
     ...(results.remarks ?? []).map((remark) => h('p', { class: 'notice' }, format.visible(remark))),

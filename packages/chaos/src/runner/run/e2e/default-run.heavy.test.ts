@@ -4,6 +4,7 @@ import { pauseFor } from '../../../util/pause-for.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Client } from '../../clients/connection.ts';
 import type { Link } from '../../environment/environment.ts';
+import { reachesMajority } from '../../history/effects.ts';
 import { killAll } from '../../nemesis/faults/process/several-processes.ts';
 import { followPlan } from '../../nemesis/follow-plan.ts';
 import { defineFault } from '../../nemesis/interface/define-fault.ts';
@@ -18,32 +19,6 @@ import { clientOf, MemoryStore } from '../testing/memory-store.test.support.ts';
 import { run, type Cluster, type Traits } from '../testing/scripted-cluster.test.support.ts';
 
 useVirtualTime();
-
-it('a run that is stopped early does not conclude that the system needs manual recovery', async () => {
-  const { results } = await run(
-    { refuses: ({ outages }) => outages > 0, stopAtFirstViolation: true },
-    {
-      workload: {
-        ...workloads.register({ done: 'acknowledged' }),
-        checker: {
-          name: 'impatient',
-          start: () => {
-            let [isHealed, failures] = [false, 0];
-            return {
-              observe: ({ f, type, value }) => {
-                isHealed ||= f === 'stop' && (value as { kind: string }).kind === 'kill-all';
-                if (isHealed && type === 'fail') failures++;
-              },
-              isViolated: () => failures > 20,
-              finish: () => ({ verdict: 'invalid', violations: [{ sentence: 'It fails.' }] }),
-            };
-          },
-        },
-      },
-    },
-  );
-  expect(results.causes?.map(({ code }) => code)).toEqual(['violation']);
-});
 
 it('a default run meets its goals, and says what the system survived', async () => {
   const { results } = await run({});
@@ -321,20 +296,34 @@ it('a run finds a store that loses its data in a restart, and suggests waiving d
   expect((await run(forgets, { waive: ['durability'] })).results.reasons).toEqual([]);
 });
 
-it('a system that needs manual recovery after an outage is judged only by the milder default faults', async () => {
+describe('a system that waits for an operator after an outage', () => {
   const waits: Traits = { refuses: ({ outages }) => outages > 0 };
-  const { results } = await run(waits);
-  expect(results.reasons).toEqual([]);
-  expect(results.assumptions).toMatchObject([
-    { code: 'without_outages', message: expect.stringContaining('all nodes killed at once') as string },
-  ]);
-  expect((await run(waits, { strict: true })).results.verdict).toBe('unknown');
-  const pastOvertime = { isOpenEnded: false, startTimeoutMs: 300_000 };
-  expect((await run(waits, pastOvertime)).results.reasons).toEqual([]);
-  expect(results.exposure?.notExercised).toContain(
-    'the run did not test a kill on all nodes at once or a majority',
+  const except = ['kill-majority', 'pause-majority'];
+
+  it.each<Partial<Experiment>>([{}, { isOpenEnded: false, startTimeoutMs: 300_000 }, { strict: false }])(
+    'is invalid, and is told which faults to leave out: %j',
+    async (fields) => {
+      const { results } = await run(waits, fields);
+      expect([results.verdict, results.reasons[0]]).toEqual([
+        'invalid',
+        expect.stringMatching(/^liveness: /),
+      ]);
+      expect(results.remarks?.join()).toContain(`except: ['${except.join("', '")}']`);
+    },
   );
-  expect((await run(waits, { nemesis: nemesis({ faults: ['kill-all'] }) })).results.verdict).toBe('invalid');
+
+  it.each([false, true])('is valid without those faults (thorough: %s)', async (isThorough) => {
+    const mild = nemesis({ except });
+    const { results } = await run(waits, { nemesis: isThorough ? mild.thorough?.() : mild });
+    expect(results.reasons).toEqual([]);
+    expect(results.faults.windows.filter(reachesMajority)).toEqual([]);
+  });
+
+  it('is not repaired by a later fault of a run with a time limit', async () => {
+    const stuck: Traits = { refuses: ({ outages }) => outages === 1 };
+    const fields = { nemesis: nemesis({ faults: ['kill-all'] }), isOpenEnded: false, timeLimitSeconds: 300 };
+    expect((await run(stuck, fields)).results.verdict).toBe('invalid');
+  });
 });
 
 it('a system that has recovered from a kill of all nodes is expected to recover from later outages too', async () => {
@@ -350,6 +339,7 @@ it('a system that has recovered from a kill of all nodes is expected to recover 
   const drawn = followPlan({ names: ['kill-all'], faults: [killAll], repeats: 0, reacts: true, plan });
   const { results } = await run(fails, { nemesis: drawn });
   expect([results.verdict, results.reasons[0]]).toEqual(['invalid', expect.stringMatching(/^liveness: /)]);
+  expect(results.remarks?.join()).not.toContain('operator');
 });
 
 describe('a stored plan', () => {

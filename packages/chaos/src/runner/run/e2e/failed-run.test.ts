@@ -181,16 +181,6 @@ describe('a failed run has no verdict', () => {
   });
 });
 
-it('a violation still counts if the repetition of its run fails', async () => {
-  const test = tickets(true, () => ({
-    makeEnvironment: async ({ awaited = [] }) =>
-      awaited.length > 0 ? oops() : Object.assign(new ScriptedEnvironment(), { lateSetUps: ['prepare'] }),
-  }));
-  const { results, folder } = await runInMemory(test);
-  expect(results.verdict).toBe('invalid');
-  expect(existsSync(folder.file('report'))).toBe(true);
-});
-
 it('a series is invalid if one run is invalid, even if a parallel run fails', async () => {
   const { verdict } = await repeatTest({ seed: 1, count: 2, jobs: 2 }, async (seed) =>
     seed === 1 ? await runInMemory(tickets(true, () => ({}))) : oops(),

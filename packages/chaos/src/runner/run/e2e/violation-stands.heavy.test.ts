@@ -34,7 +34,7 @@ const cases = fc.record({
   lagMs: fc.constantFrom(0, 300, 5000),
   /** The job that is lost, and the clusters that lose it. */
   lost: fc.integer({ min: 1, max: 20 }),
-  losesIn: fc.constantFrom('the first', 'the second', 'those with the clock'),
+  losesIn: fc.constantFrom('the first', 'the second'),
   seed: fc.nat(1000),
 });
 
@@ -69,13 +69,8 @@ it('a test never exits with 0 once its checker has seen a history with a lost jo
       });
       const { verdict } = await repeatTest({ seed, count: 2 }, (next) =>
         runInMemory({
-          makeEnvironment: async ({ withheld = [], awaited = [] }) => {
-            const hasReplacedClocks = !withheld.includes('clock');
-            loses = {
-              'the first': ++clusters === 1,
-              'the second': clusters === 2,
-              'those with the clock': hasReplacedClocks,
-            }[losesIn];
+          makeEnvironment: async () => {
+            loses = ++clusters === (losesIn === 'the first' ? 1 : 2);
             dueAt.clear();
             const api = { ...addressOf('n1'), role: 'api', hasClients: true };
             const nodes = isApplication
@@ -83,8 +78,7 @@ it('a test never exits with 0 once its checker has seen a history with a lost jo
               : [api];
             const environment = new ScriptedEnvironment();
             environment.system = { ...environment.system, leadership: 'none' };
-            const lateSetUps = hasLateSetUp && awaited.length === 0 ? ['prepare'] : [];
-            return Object.assign(environment, { nodes, hasReplacedClocks, lateSetUps });
+            return Object.assign(environment, { nodes, doubts: hasLateSetUp ? ['prepare was late'] : [] });
           },
           nodes: isApplication ? ['n1', 'n2'] : ['n1'],
           workload: {

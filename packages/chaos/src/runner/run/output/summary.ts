@@ -9,7 +9,7 @@ import { hasEffect } from '../../history/fault-record.ts';
 import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
 import { describeCounts, hasWrongAnswer, workloadChecks } from '../../verdict/all-checks.ts';
-import { describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
+import { assumedIn, describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
 import { describeFigures } from '../../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../../verdict/results.ts';
 import { describeCrash, quoteCrash } from '../../verdict/rules/crashes.ts';
@@ -59,13 +59,14 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
 }
 
 /** Two lines for each assumption: what was assumed, and the declaration that removes it. */
-export function listAssumptions({ assumptions = [] }: Results): string[] {
-  return assumptions.flatMap(({ message, remedy }) => labelled('Assumed', [message, remedy]));
+function listAssumptions(results: Results): string[] {
+  return assumedIn(results).flatMap(({ message, remedy }) => labelled('Assumed', [message, remedy]));
 }
 
 /** Advises how to run the test without the runner's aids. The faults of the group `single` need neither aid. */
 function withoutAids({ aids, command }: ExperimentRecord, results: Results): string[] {
-  if (aids === undefined || !mayBeDueToAids(results)) return [];
+  const hasEvidence = results.assumptions?.some(({ code }) => code === 'without_aid') === true;
+  if (aids === undefined || hasEvidence || !mayBeDueToAids(results)) return [];
   const isOurs = command?.startsWith('seaworthy-chaos run') === true;
   const untested = aids.map((aid) => (aid === 'disk' ? 'power losses' : 'clock faults')).join(', ');
   return labelled('Aids', [

@@ -3,7 +3,7 @@ import type { Environment } from '../../environment/environment.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { DEFAULT_READS } from '../../history/writes.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
-import { builtInOptions, hasOwnGenerator } from '../../workloads/built-in.ts';
+import { builtInOptions, declaresRefusals, hasOwnGenerator } from '../../workloads/built-in.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Experiment } from './experiment.ts';
 
@@ -24,6 +24,7 @@ export function describeRun(
     ...(options === undefined ? {} : { options }),
     reads,
     refusals,
+    ...(declaresRefusals(workload) && { hasAllRefusals: true }),
     hasOwnGenerator: hasOwnGenerator(workload),
     nodes,
     ...(environment.system.members === undefined && { hasFixedMembers: true }),

@@ -1,7 +1,6 @@
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import { withError } from '../../environment/process/exits/log-tail.ts';
-import type { RunStart } from '../../history/run-notes.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Crash } from '../results.ts';
 
@@ -29,11 +28,12 @@ export function quoteCrash({ log }: Crash): readonly string[] {
 }
 
 /**
- * Two kinds of crashes are excused. Many services exit at the start until their peers are up. And a system that waits
- * for an operator after an outage may refuse to start.
+ * Crashes at the start are excused, because many services exit until their peers are up. A stored run of an earlier
+ * release may also have excused the crashes of a system that seemed to wait for an operator.
  */
-export function judgeCrashes(view: RunView, _: RunStart, awaitsOperator: boolean): CheckerResult {
-  const excusedFrom = awaitsOperator && view.mayNeedOperator ? view.faults.latestOfMajority?.from : undefined;
+export function judgeCrashes(view: RunView): CheckerResult {
+  const awaitsOperator = view.end?.troubleCodes.includes('needs_operator') === true;
+  const excusedFrom = awaitsOperator ? view.faults.latestOfMajority?.from : undefined;
   const crashes = findCrashes(view).filter(
     ({ isAtStart, time }) => !isAtStart && time < (excusedFrom ?? Infinity),
   );

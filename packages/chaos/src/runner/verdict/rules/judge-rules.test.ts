@@ -1,46 +1,25 @@
 import { expect, it } from 'vitest';
 
-import { Recorder } from '../../history/recorder.ts';
-import { RunView } from '../../view/run-view.ts';
+import type { RunEnd } from '../../history/run-notes.ts';
+import { faultOf, recordedView } from '../../view/view-of.test.support.ts';
 import { isRuleViolated } from './judge-rules.ts';
 
-it.each([
-  [['n1', 'n2'], 1, false],
-  [['n1', 'n2'], 2, true],
-  [['n1'], 1, true],
-])(
-  'the rules decide whether a crash after a total outage is a violation (nodes: %j, outages: %i, violation: %s)',
-  (nodes, outages, expected) => {
-    let time = 0n;
-    const [recorder, view] = [new Recorder(null, () => ++time), new RunView()];
-    recorder.subscribe((event) => view.observe(event));
-    const run = {
-      workload: 'set',
-      reads: [],
-      nodes,
-      leadership: 'none',
-      refusals: {},
-      hasOwnGenerator: false,
-      electionTimeoutMs: 0,
-      recoveryMs: 1,
-      waived: ['exposure'],
-    } as const;
-    recorder.note({ kind: 'phase', description: '', phase: 'set-up', run });
-    recorder.note({ kind: 'phase', description: '', phase: 'main' });
-    for (let at = 0; at < outages; at++) {
-      const fault = {
-        id: `f${at}`,
-        kind: 'outage',
-        nodes,
-        description: '',
-        status: 'installed',
-        effects: ['stops'],
-        reach: 'all',
-      } as const;
-      recorder.startFault(fault);
-      recorder.stopFault(fault);
-    }
-    recorder.note({ kind: 'crash', node: 'n1', description: 'n1 exited' });
-    expect(isRuleViolated(view)).toBe(expected);
-  },
-);
+it('a crash after a total outage is a violation, unless an earlier release has excused it in a stored run', () => {
+  const { view, at } = recordedView();
+  const outage = faultOf({ effects: ['stops'], reach: 'all' });
+  at(1).startFault(outage);
+  at(2).stopFault(outage);
+  at(3).note({ kind: 'crash', node: 'n1', description: 'n1 exited' });
+  expect(isRuleViolated(view)).toBe(true);
+  const end: RunEnd = {
+    events: 5,
+    nemeses: [],
+    minOperations: 0,
+    succeeded: 0,
+    troubles: ['the system took no write'],
+    troubleCodes: ['needs_operator'],
+    wasStopped: false,
+  };
+  at(4).note({ kind: 'phase', description: '', phase: 'end', end });
+  expect(isRuleViolated(view)).toBe(false);
+});

@@ -8,18 +8,13 @@ import { judgeExposure } from './exposure.ts';
 import { judgeLiveness, unlessGuessed } from './liveness.ts';
 
 /** Undefined if the rule does not apply to the run. */
-type Judge = (
-  view: RunView,
-  run: RunStart,
-  awaitsOperator: boolean,
-  isRejected: boolean,
-) => CheckerResult | undefined;
+type Judge = (view: RunView, run: RunStart, isRejected: boolean) => CheckerResult | undefined;
 
 /** The rules that hold for every workload. */
 const RULES: Partial<Record<Rule | 'availability', Judge>> = {
   convergence: (view) =>
     view.comparison.nodes.asked.length > 0 ? view.comparison.result(view.readers()) : undefined,
-  liveness: (view, _, __, isRejected) => unlessGuessed(view, judgeLiveness(view, isRejected)),
+  liveness: (view, _, isRejected) => unlessGuessed(view, judgeLiveness(view, isRejected)),
   availability: judgeAvailability,
   protocol: judgeProtocol,
   crashes: judgeCrashes,
@@ -31,20 +26,18 @@ const RULES: Partial<Record<Rule | 'availability', Judge>> = {
  * because it may lack the operations that the rules need.
  *
  * - `ofWorkload`: the reports of the rules that the workload checks itself.
- * - `awaitsOperator`: the system has not recovered from its latest outage.
  * - `isRejected`: a checker of the workload has found a violation.
  */
 export function judgeRules(
   view: RunView,
   ofWorkload: readonly CheckReport[],
-  awaitsOperator: boolean,
   isRejected = false,
 ): CheckReport[] {
   const { run } = view;
   if (run === undefined) return [];
   const general = Object.entries(RULES).flatMap(([name, judge]) => {
     const isReplaced = name === 'exposure' && ofWorkload.some((report) => report.name === name);
-    const result = isReplaced ? undefined : judge(view, run, awaitsOperator, isRejected);
+    const result = isReplaced ? undefined : judge(view, run, isRejected);
     return result === undefined ? [] : [{ name, ...result }];
   });
   return [...ofWorkload, ...general].filter(({ name }) => !run.waived.some((rule) => rule === name));
@@ -52,8 +45,5 @@ export function judgeRules(
 
 /** Whether the history so far violates a rule, whatever follows. */
 export function isRuleViolated(view: RunView): boolean {
-  const { phases, service, faults } = view;
-  const awaitsOperator =
-    !phases.has('quiet') && service.writes.takenAt < (faults.latestOfMajority?.to ?? Infinity);
-  return judgeRules(view, [], awaitsOperator).some(({ verdict }) => verdict === 'invalid');
+  return judgeRules(view, []).some(({ verdict }) => verdict === 'invalid');
 }

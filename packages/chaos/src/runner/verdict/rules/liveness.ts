@@ -3,10 +3,12 @@
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import type { Assumption } from '../../history/assumption.ts';
+import { displayText } from '../../history/display-text.ts';
 import { show } from '../../history/schema.ts';
 import { ENOUGH_FAILURES } from '../../view/outages.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Streak } from '../../view/service.ts';
+import type { CheckReport } from '../results.ts';
 
 /** Whether the system has recovered, so that a longer quiet phase would show nothing new. */
 export function hasRecovered(view: RunView): boolean {
@@ -114,8 +116,8 @@ export function unlessGuessed(view: RunView, result: CheckerResult | undefined):
 }
 
 /**
- * Records an assumption if the workload does not declare its `refusals`. The runner then cannot tell a shop that is
- * sold out from a shop that is broken.
+ * If the workload does not declare its `refusals`, the runner cannot tell an answer that accepts a write from one that
+ * refuses it.
  */
 export function assumptionOfRefusals(view: RunView): Assumption[] {
   const { refusals, faults, run, phases } = view;
@@ -124,16 +126,35 @@ export function assumptionOfRefusals(view: RunView): Assumption[] {
   if (answer === undefined || !phases.has('final reads') || run?.waived.includes('liveness') === true)
     return [];
   const { f, value } = answer;
-  const how =
+  const declare = (result: string): string =>
+    `give the workload \`refusals: { ${/^[a-z_$][\w$]*$/i.test(f) ? f : JSON.stringify(f)}: ${result} }\``;
+  const asRefusal =
     typeof value === 'object' && value !== null
-      ? ", after converting that result to a plain value in the workload's `results`"
-      : '';
+      ? `convert it to false in the workload's \`results\`, and ${declare('false')}`
+      : declare(JSON.stringify(value));
   return [
     {
       code: 'undeclared_refusals',
-      message: `After the last fault, ${f} answered only ${show(value)}, which may mean that it changed nothing. The run assumed that the system had recovered.`,
-      remedy: `In the workload's \`refusals\`, declare the result that ${f} returns when it is refused${how}.`,
+      message: `After the last fault, ${f} answered only ${show(value)}. If that answer is a refusal, the system may not have recovered.`,
+      remedy: `To declare it a refusal, ${asRefusal}. If the system never refuses a write, give the workload \`refusals: {}\`.`,
     },
+  ];
+}
+
+/**
+ * Some systems wait for an operator by design once they have lost their majority. One that has already recovered from a
+ * stop of all its nodes is not of that kind.
+ */
+export function remarkOnOperator(
+  { run, faults, service }: RunView,
+  reports: readonly CheckReport[],
+): string[] {
+  const outage = faults.latestOfMajority;
+  const hasFailed = reports.some(({ verdict }) => verdict === 'invalid');
+  if (outage === undefined || !hasFailed || run?.depth === undefined || run.nodes.length < 2) return [];
+  if (faults.hasSurvivedTotalOutage || service.writes.takenAt >= (outage.to ?? Infinity)) return [];
+  return [
+    `The system took no write after "${displayText(outage.description)}". If it waits for an operator by design once it has lost its majority, give the test \`nemesis: nemesis({ except: ['kill-majority', 'pause-majority'] })\`, which leaves out every fault on a majority.`,
   ];
 }
 

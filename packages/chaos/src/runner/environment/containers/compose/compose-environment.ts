@@ -153,7 +153,6 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly disks: NodeDisks;
   readonly hostPorts: ComposeProject['hostPorts'];
   doubts: readonly string[] = [];
-  lateSetUps: readonly string[] = [];
   /**
    * Reports no bypasses, because the cuts cover every address of every node. It is left undefined if a service that is
    * not a node is running, since that service might relay the nodes' messages.
@@ -453,8 +452,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const daemons = this.#running.filter(
         ({ service }) => !this.#ports.has(service) && this.#project.isSetUp(service) === undefined,
       );
-      const lateExits = await describeLateExits(daemons).catch(() => new Map<string, string>());
-      this.lateSetUps = [...lateExits.keys()];
+      const lateExits = await describeLateExits(daemons).catch(() => []);
       // The kill fails for containers that have already exited, which is harmless.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
@@ -464,7 +462,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       const findings = Promise.all([this.#project.caveats(), this.#project.suspectedOldData()]);
       const [caveats, oldData] = await findings.finally(() => logs);
       this.#warnOf(caveats);
-      this.doubts = [...lateExits.values(), ...oldData];
+      this.doubts = [...lateExits, ...oldData];
       for (const sentence of this.doubts) warn(sentence);
       if (this.#parts.keepData) await Promise.allSettled(this.#nodes.map((node) => this.#keepData(node)));
     } finally {

@@ -14,7 +14,6 @@ import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts'
 import {
   awaitSetting,
   checkClockSetting,
-  CLOCK_WITHHELD,
   HOST_CLOCK,
   readNodeClock,
 } from '../../controls/clock/clock-control.ts';
@@ -160,9 +159,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     this.network = this.#networks.packets;
     this.traffic = this.network.traffic;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost, options.noDisks);
-    if (options.withheld?.includes('clock') === true)
-      this.#clocks = { available: false, reason: CLOCK_WITHHELD };
-    else if (options.spec.keepsClocks === true)
+    if (options.spec.keepsClocks === true)
       this.#clocks = {
         available: false,
         reason: `the runner does not control the clocks of ${options.system.name}`,

@@ -40,12 +40,6 @@ export function checkClockSetting(setting: ClockSetting): void {
   }
 }
 
-/**
- * The reason that is reported for skipping clock faults, once trials have shown that the system fails with the runner's
- * clock.
- */
-export const CLOCK_WITHHELD = "the system does not work with the runner's clock";
-
 /** The content of the shim's file. `sequence` distinguishes a setting from an equal earlier one. */
 export function shimSetting(setting: ClockSetting, sequence: number, sinceMs: number): string {
   return JSON.stringify({ sequence, sinceMs, ...setting });

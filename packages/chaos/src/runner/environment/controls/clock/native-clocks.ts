@@ -12,7 +12,7 @@ import type {
 import { portsOf } from '../../node-context.ts';
 import { LOCAL_SHELL, runIn, type NodeHost } from '../../shell.ts';
 import type { NodeCommand } from '../../system.ts';
-import { checkClockSetting, CLOCK_WITHHELD } from './clock-control.ts';
+import { checkClockSetting } from './clock-control.ts';
 import { ClockObstacles } from './clock-obstacles.ts';
 import { FaketimeFile } from './faketime-file.ts';
 import { needsCopy, processObstacle, programObstacle, seemsDeadlocked } from './faketime-obstacle.ts';
@@ -89,8 +89,7 @@ export class NativeClocks {
     this.#options = options;
     this.#access = access;
     const unasked = options.facilities?.includes('clock') === true ? undefined : NOT_ASKED_FOR;
-    const isWithheld = options.withheld?.includes('clock') === true;
-    this.#obstacles = new ClockObstacles(options, isWithheld ? CLOCK_WITHHELD : unasked);
+    this.#obstacles = new ClockObstacles(options, unasked);
   }
 
   get wasLoaded(): boolean {

@@ -84,9 +84,7 @@ export class NodeDisks implements Disks {
       );
     this.#options = options;
     this.#host = host;
-    if (options.withheld?.includes('disk') === true)
-      this.#noDevice = "the system does not work with the runner's disk";
-    else if (obstacle !== undefined) this.#noDevice = obstacle;
+    if (obstacle !== undefined) this.#noDevice = obstacle;
     else if (!facilities.includes('disk')) this.#noDevice = 'the run did not ask for the facility `disk`';
   }
 

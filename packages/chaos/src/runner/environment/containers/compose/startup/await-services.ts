@@ -10,7 +10,7 @@ import { awaitStart, hasSucceeded } from './await-start.ts';
 import { GuessedPorts } from './guessed-ports.ts';
 import { awaitSetUp } from './one-shot-services.ts';
 
-export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'awaited' | 'clientNodes'> {
+export interface Start extends Pick<ComposeOptions, 'onWaiting' | 'clientNodes'> {
   readonly project: ComposeProject;
   readonly ports: ReadonlyMap<string, NodePorts>;
   readonly areNodesGuessed: boolean;
@@ -60,15 +60,14 @@ export async function awaitSetUps(
   { others, holders }: Readonly<Record<'others' | 'holders', readonly ServiceContainer[]>>,
   signal: AbortSignal,
 ): Promise<Caveat[]> {
-  const { project, awaited = [] } = start;
+  const { project } = start;
   const candidates = others.filter(({ service }) => project.isSetUp(service) !== false);
   const waits = candidates.map(({ service, id }) => {
     const declared = project.declarationOf(service);
     const isGuessed = project.isSetUp(service) === undefined;
     const holder = holders.find((one) => one.service === service)?.id;
     const what = `${service} to exit${isGuessed ? ' (a guess; see setUpServices)' : ''}`;
-    const wasLate = awaited.includes(service);
-    return [what, awaitSetUp({ service, id, declared, isGuessed, wasLate, holder }, signal)] as const;
+    return [what, awaitSetUp({ service, id, declared, isGuessed, holder }, signal)] as const;
   });
   const guesses = await awaitAll(start, new Map(waits));
   return guesses.flatMap((text) => (text === undefined ? [] : { text, doubts: 'nothing' }));

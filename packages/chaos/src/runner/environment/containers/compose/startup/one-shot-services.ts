@@ -42,8 +42,6 @@ export interface OtherService extends ServiceContainer {
    * is not awaited at all.
    */
   readonly isGuessed: boolean;
-  /** Set if it has finished during the workload of an earlier run. */
-  readonly wasLate?: boolean;
   /** The container that holds its network namespace, if it has one of its own. */
   readonly holder: string | undefined;
 }
@@ -66,8 +64,8 @@ export function isNamedLikeSetUp(name: string): boolean {
   return SET_UP_NAME.test(name);
 }
 
-function isExpectedToFinish({ service, isGuessed, wasLate = false }: OtherService): boolean {
-  return !isGuessed || wasLate || isNamedLikeSetUp(service);
+function isExpectedToFinish({ service, isGuessed }: OtherService): boolean {
+  return !isGuessed || isNamedLikeSetUp(service);
 }
 
 /**
@@ -120,19 +118,18 @@ export async function awaitSetUp(
 
 /**
  * Finds the services in `daemons` that exited during the workload. They were assumed to keep running, but may have been
- * set-up services after all. Returns a warning for each, by service.
+ * set-up services after all. Returns a warning for each.
  */
 export async function describeLateExits(
   daemons: readonly ServiceContainer[],
   engine: Pick<Engine, 'containerState'> = ENGINE,
-): Promise<Map<string, string>> {
+): Promise<string[]> {
   const sentences = daemons.map(async ({ service, id }) => {
     const state = await engine.containerState(id);
     if (!isStopped(state) || (state.exitCode !== 0 && !isNamedLikeSetUp(service))) return [];
-    const sentence = `the service ${service} exited with code ${state.exitCode} after the workload had begun; use setUpServices to say whether it prepares the system`;
-    return [[service, sentence] as const];
+    return `the service ${service} exited with code ${state.exitCode} after the workload had begun; if it prepares the system, give the test \`setUpServices: ['${service}']\` (--set-up-services ${service}), and otherwise \`setUpServices: []\``;
   });
-  return new Map((await Promise.all(sentences)).flat());
+  return (await Promise.all(sentences)).flat();
 }
 
 /**
@@ -150,14 +147,13 @@ function activityOf(
   steadyMs: number,
   engine: Engine,
 ): (health: string | undefined) => Promise<Activity | undefined> {
-  const { id, holder, declared, isGuessed, wasLate = false } = other;
+  const { id, holder, declared, isGuessed } = other;
   const udpPorts = [...(declared.ports ?? []), ...(declared.expose ?? [])]
     .flatMap(readMappings)
     .flatMap(({ port, protocol }) => (protocol === 'udp' ? port : []));
   let last = { work: '', since: 0 };
   return async (health) => {
-    if (isGuessed && !wasLate && holder !== undefined && (await engine.listens(holder, udpPorts)))
-      return 'done';
+    if (isGuessed && holder !== undefined && (await engine.listens(holder, udpPorts))) return 'done';
     const commands = await engine.commandsOf(id);
     // A script may still work in the background while its foreground command idles, so all processes must be idle.
     const work = commands.filter((command) => !SHELL.test(command) && !INIT.test(command));
