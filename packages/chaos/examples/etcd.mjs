@@ -58,6 +58,7 @@ const client = (serializable) => (node) => ({
 const test = {
   system,
   workload: 'register',
+  tolerates: 0,
   nemesis: ['partition-leader', 'kill', 'pause'],
   timeLimit: 20,
   operationTimeoutMs: 500,

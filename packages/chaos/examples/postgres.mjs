@@ -77,6 +77,7 @@ const test = {
   system,
   nodes: 2,
   workload: 'register',
+  tolerates: 0,
   nemesis: ['partition-one', 'kill', 'pause'],
   timeLimit: 20,
   strict: true,

@@ -77,6 +77,7 @@ const client = (node, { nodes }) => ({
 const test = {
   client,
   workload: 'set',
+  tolerates: 0,
   nemesis: ['partition-leader'],
   interval: 6,
   timeLimit: 25,

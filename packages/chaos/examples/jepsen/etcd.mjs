@@ -51,6 +51,7 @@ const test = {
   nodes: ['etcd1', 'etcd2', 'etcd3'],
   system: { name: 'etcd', ports: { client: 2379 }, status },
   workload: 'register',
+  tolerates: 0,
   rate: 50,
   minOperations: 100,
   timeLimit: 60,

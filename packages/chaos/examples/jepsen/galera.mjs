@@ -58,7 +58,7 @@ async function client({ host, port }) {
 
 const workload = workloads.set({ consistency: 'linearizable', keys: 1, operationsPerKey: 30 });
 // A read must follow a commit within milliseconds, so the clients share one set and hardly pause.
-const load = { rate: 500, concurrency: 6, minOperations: 100 };
+const load = { rate: 500, concurrency: 6, minOperations: 100, tolerates: 0 };
 // A cluster that has lost its majority waits for an operator, so each fault hits a single node.
 const nemesis = ['single'];
 const test = { ...load, client, workload, nemesis, timeLimit: 75, startTimeoutMs: 90_000, strict: true };

@@ -57,6 +57,7 @@ function connect({ host, port }, w) {
 const test = {
   system,
   workload: 'set',
+  tolerates: 0,
   rate: 40,
   concurrency: 6,
   timeLimit: 45,

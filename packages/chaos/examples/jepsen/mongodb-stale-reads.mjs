@@ -39,6 +39,7 @@ const change = (value) => ({ $set: { value }, $inc: { version: 1 } });
 const test = {
   system,
   workload: 'register',
+  tolerates: 0,
   keys: 4,
   rate: 60,
   timeLimit: 60,

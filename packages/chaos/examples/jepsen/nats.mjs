@@ -58,6 +58,7 @@ export default defineTest({
   system: { ...system, form, needsOwnAddress: true },
   client,
   workload: 'set',
+  tolerates: 0,
   nemesis: ['power-loss-all'],
   rate: 30,
   minOperations: 20,

@@ -27,6 +27,7 @@ const test = {
   clientRoles: ['app'],
   client,
   workload: 'set',
+  tolerates: 0,
   rate: 30,
   minOperations: 100,
   timeLimit: 45,

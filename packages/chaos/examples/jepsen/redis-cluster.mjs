@@ -43,6 +43,7 @@ const test = {
   client,
   nodes: 6,
   workload: 'set',
+  tolerates: 0,
   rate: 60,
   concurrency: 6,
   timeLimit: 60,

@@ -44,6 +44,7 @@ const test = {
     roles: { redis: { ports: { redis: 6379 }, status }, sentinel: { ports: { sentinel: 26379 } } },
   },
   workload: 'set',
+  tolerates: 0,
   concurrency: 6,
   rate: 30,
   minOperations: 30,

@@ -58,7 +58,7 @@ const client = (writesBeforeReading) => (node) => {
 };
 
 /** @type {TestDefinition} */
-const load = { workload: 'register', keys: 1, rate: 400, minOperations: 100 };
+const load = { workload: 'register', keys: 1, rate: 400, minOperations: 100, tolerates: 0 };
 const test = { ...load, system, startTimeoutMs: 90_000, strict: true };
 
 /** INVALID: a server answers reads from its own copy, which may lack acknowledged writes. */

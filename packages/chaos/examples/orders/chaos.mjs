@@ -37,6 +37,7 @@ export default defineTest({
   nodes: { api: ['api'], worker: ['worker'], queue: ['queue'], db: ['db'] },
   clientRoles: ['api'],
   workload,
+  tolerates: 0,
   client,
   rate: 20,
   strict: true,

@@ -62,6 +62,7 @@ const { results, folder } = await runExperiment(
     makeEnvironment: (options) => chooseEnvironment('local', { ...options, system }),
     makeClient: () => new Client(),
     workload: 'register',
+    tolerates: 0,
     nemesis: plannedNemesis(
       planFaults({ seed, nodes, durationMs: 1000 * timeLimitSeconds, kinds: ['kill'] }),
     ),

@@ -44,6 +44,7 @@ export default defineTest({
     },
   },
   nemesis: ['partition-halves', 'kill'],
+  tolerates: 1, // The store must take writes while one node is down or cut off.
   timeLimit: '15s',
   rate: 50,
   strict: true, // No run is VALID on an assumption.

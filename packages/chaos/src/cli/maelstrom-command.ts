@@ -125,6 +125,8 @@ async function testOf(
       Math.min(flags.nemesisInterval, longestInterval(nemesis, timeLimit, flags.nemesisInterval)),
     ),
     concurrency: parseInt(concurrency) * (concurrency.endsWith('n') ? count : 1),
+    // Maelstrom demands no availability unless `--availability` asks for it.
+    tolerates: settings.tolerates ?? 0,
     ...definedOf({ name, waive, availability, strict: settings.strict }),
   };
 }

@@ -60,6 +60,7 @@ const fields = {
   minOperations: SETTINGS.minOperations,
   waive: SETTINGS.waive,
   strict: SETTINGS.strict,
+  tolerates: SETTINGS.tolerates,
   variant: SETTINGS.name,
   client: z.string().min(1, 'expected a program'),
   consistency: oneOf(['eventual', 'linearizable']),

@@ -130,6 +130,7 @@ export function addSeriesFlags(command: Command): Command {
       'number of runs, with consecutive seeds; stops after the first invalid run (default: 1)',
     )
     .option('--jobs <number>', 'number of runs to perform in parallel (default: 1)')
+    .option('--tolerates <number>', 'how many nodes may fail while the system still takes writes; may be 0')
     .option('--waive <rules>', `rules that the system does not promise to keep: ${RULES.join(', ')}`)
     .option('--strict', 'make a run with an open question unknown, even if the test says strict: false')
     .option('--stop-at-first-violation', 'end the run as soon as a checker has found a violation')

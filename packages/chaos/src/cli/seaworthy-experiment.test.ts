@@ -8,8 +8,9 @@ it.each([
   [{}, 2],
   [{ nodes: 4 }, 1],
   [{ nodes: 2 }, 0],
-  [{ system: 'naive' }, undefined],
-  [{ operators: true }, undefined],
+  [{ system: 'naive' }, 0],
+  [{ operators: true }, 0],
+  [{ tolerates: 1 }, 1],
 ] as const)('an experiment with the settings %o tolerates %s failed nodes', (settings, tolerates) => {
   expect(seaworthyExperiment(settings, 1).tolerates).toBe(tolerates);
 });

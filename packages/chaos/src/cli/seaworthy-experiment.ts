@@ -97,7 +97,8 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
           finalCheck: () => operators.tearDown(),
         }),
     // The operators take nodes down in addition to those that the faults take down.
-    ...(name === 'seaworthy' && operators === null && { tolerates: Math.floor((count - 1) / 2) }),
+    tolerates:
+      settings.tolerates ?? (name === 'seaworthy' && operators === null ? Math.floor((count - 1) / 2) : 0),
     seed,
     timeLimitSeconds: timeLimit,
     isOpenEnded: settings.timeLimit === undefined && operators === null,

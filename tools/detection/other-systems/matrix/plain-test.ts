@@ -8,7 +8,7 @@ export type Fetch = (
   request: { readonly method?: string; readonly body?: string; readonly signal: AbortSignal },
 ) => Promise<Pick<Response, 'ok' | 'status' | 'text'>>;
 
-/** The test as a user would write it from the guide. It sets no options, and its client catches no errors. */
+/** The test as a user would write it from the guide. It promises no availability, and its client catches no errors. */
 export function plainTest(trial: Trial, program: string, fetch: Fetch): ChaosTest<'http' | 'peer'> {
   const cluster = clusterOf(trial);
   return defineTest<'http' | 'peer'>({
@@ -34,5 +34,6 @@ export function plainTest(trial: Trial, program: string, fetch: Fetch): ChaosTes
       },
     }),
     workload: trial.workload,
+    tolerates: 0,
   });
 }

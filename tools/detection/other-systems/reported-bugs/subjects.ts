@@ -76,6 +76,7 @@ async function subjectsOf(
     const run: Subject['run'] = async (seed) => {
       const begin = performance.now();
       const test = defineTest({
+        tolerates: 0,
         ...define(program, server, id),
         name,
         seed,

@@ -10,6 +10,8 @@ export const ASSUMPTION_CODES = [
   'without_outages',
   'without_aid',
   'late_set_up',
+  'undeclared_tolerance',
+  'undeclared_standby',
 ] as const;
 
 /**

@@ -41,6 +41,8 @@ export interface RunStart {
   readonly hasOwnGenerator: boolean;
   /** @internal Missing if the run is not thorough and its test lists its faults, or has none. */
   readonly depth?: Depth;
+  /** @internal Set if the run has a `depth`, but a time limit may end it before it has met its goals. */
+  readonly isTimeLimited?: boolean;
   readonly nodes: readonly string[];
   /** Set if the system has no way to change its members. */
   readonly hasFixedMembers?: boolean;
@@ -48,6 +50,11 @@ export interface RunStart {
   readonly spared?: readonly string[];
   /** How many nodes may fail while the system still accepts writes, if the test declares that. */
   readonly tolerates?: number;
+  /**
+   * @internal False in a run of release 0.6.0 or earlier, which keeps its verdict. In such a run, only a long outage
+   * under failures of whole nodes counts, and only if `tolerates` is above 0. A node that never served does not count.
+   */
+  readonly demandsService: boolean;
   /** The share of the operations that must succeed, if the test says so. */
   readonly availability?: number;
   /** The tool for which the system was written, and the rules by which the runner is stricter than that tool. */

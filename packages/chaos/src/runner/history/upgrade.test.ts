@@ -78,6 +78,7 @@ describe('a history of an earlier release', () => {
     expect(view.run).toMatchObject({
       refusals: { cas: false },
       hasOwnGenerator: false,
+      demandsService: false,
       electionTimeoutMs: 0,
     });
     expect(view.end).toMatchObject({ succeeded: 1, troubleCodes: ['interrupted', 'run_failed'] });

@@ -58,11 +58,12 @@ function upgradeNote(note: NoteRecord, succeeded: number): NoteRecord {
   };
 }
 
-/** `refusals` is missing up to 0.3.0, and the other fields up to 0.4.0. */
+/** `refusals` is missing up to 0.3.0, `demandsService` up to 0.6.0, and the other fields up to 0.4.0. */
 const RUN_DEFAULTS: Partial<RunStart> = {
   refusals: USUAL_REFUSALS,
   hasOwnGenerator: false,
   electionTimeoutMs: 0,
+  demandsService: false,
 };
 
 /** Up to 0.2.0, a problem had no code. Nor has a problem that a program passes to `checkRun`. */

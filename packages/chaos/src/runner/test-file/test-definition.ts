@@ -108,8 +108,8 @@ export interface TestDefinition<Port extends string = string> {
   /** Default true. If false, a run that is inconclusive only because of an open question is valid, and lists it. */
   readonly strict?: boolean;
   /**
-   * How many nodes may be down or cut off while the system still accepts writes. By default, the system makes no such
-   * promise.
+   * How many nodes may be down or cut off while the system still accepts writes. It may be 0. Without it, a run in
+   * which writes stopped although most nodes were healthy is inconclusive.
    */
   readonly tolerates?: number;
   /** The share of the operations that must succeed, from 0 to 1. By default, the system makes no such promise. */
@@ -140,7 +140,6 @@ const schema = z
     ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
     isolation: isolationLevel,
     env: z.enum(ENVIRONMENT_CHOICES),
-    tolerates: whole(0, 8),
     availability: z.number().min(0).max(1),
     maelstrom: maelstromSchema,
     operationTimeoutMs: milliseconds,

@@ -32,8 +32,9 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
     maelstrom === undefined ? test : { ...test, nodes: maelstromNodes(test.nodes ?? DEFAULTS.nodes) },
   );
   const { nodes } = roles;
-  // Skip this check for a compose file, because one service may have several replicas.
-  if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined)
+  // Skip this check for a compose file, because one service may have several replicas. Skip it without faults too, so
+  // that a client can be debugged on one node.
+  if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined && faults.names.length > 0)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
   const hasDefaultFaults =
     test.nemesis === undefined || ('run' in test.nemesis && test.nemesis.isDefault === true);

@@ -38,11 +38,12 @@ import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
-import { remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
-import { findCrashes } from './rules/crashes.ts';
+import { assumptionOfTolerance, remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
+import { findCrashes, withStrikes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
 import { assumptionOfRefusals, remarkOnOperator } from './rules/liveness.ts';
+import { assumptionOfStandbys } from './rules/standby.ts';
 import { remarkOnRate, remarkOnStricterRules } from './rules/stricter-rules.ts';
 import type { RunChecker } from './store-checkers.ts';
 import { describeSurvival, remarkOnCrashes, remarkOnDurability, remarkOnShutdowns } from './survival.ts';
@@ -100,12 +101,13 @@ export function concludeRun(findings: RunFindings): Results {
   const crashes = findCrashes(view);
   const later = crashes.filter(({ isAtStart }) => !isAtStart);
   for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
-    if (later[at] !== undefined) located.set(violation, locateMoment(later[at].time, view.faults.all));
+    if (later[at] !== undefined)
+      located.set(violation, locateMoment(later[at].time, withStrikes(view.faults.all, later[at])));
   const [stall] = stalls[0]?.violations ?? [];
   // The sentence of a stall already names its fault, so no faults are appended.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || hasReason(runErrors, 'interrupted');
-  const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view)];
+  const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view), ...assumptionOfTolerance(view), ...assumptionOfStandbys(view)];
   if (!reports.some(isInvalid)) assumptions.push(...assumptionOfClocks(view, findings.requirements));
   const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
   const { verdict, causes } = conclude(reports, own, located, [

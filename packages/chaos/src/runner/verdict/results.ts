@@ -75,6 +75,8 @@ export interface Crash {
 export interface Exposure {
   readonly exercised: readonly string[];
   readonly notExercised: readonly string[];
+  /** Set if the run had a time limit, and did not meet all of its goals. */
+  readonly goals?: { readonly met: number; readonly all: number };
 }
 
 export interface Survival {

@@ -40,7 +40,7 @@ function classIn({ run, application }: RunView, fault: FaultRecord): string {
  * Whether the fault only slows a link so that a kill finds the service in the middle of its work. The outage that
  * follows must be attributed to the kill, and not to that delay.
  */
-function onlyPrepares({ application, faults }: RunView, fault: FaultWindow): boolean {
+export function onlyPrepares({ application, faults }: RunView, fault: FaultWindow): boolean {
   const isWithin = ({ from }: FaultWindow): boolean => from > fault.from && from < (fault.to ?? Infinity);
   return application !== undefined && hasEffect(fault, 'degrades-links') && faults.installed.some(isWithin);
 }

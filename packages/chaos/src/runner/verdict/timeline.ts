@@ -3,6 +3,7 @@ import type { FaultRecord } from '../history/event.ts';
 import type { RunView } from '../view/run-view.ts';
 import type { LogFindings } from './invariants.ts';
 import type { LeaderTerm, Results } from './results.ts';
+import { onlyPrepares } from './survival.ts';
 
 export function summarizeFaults({ faults: { all } }: RunView): Results['faults'] {
   const count = (status: FaultRecord['status']): number =>
@@ -19,8 +20,11 @@ export function summarizeFaults({ faults: { all } }: RunView): Results['faults']
  * Lists the recovery time of each fault. A run that ends early does not wait for the recovery from its last faults, so
  * these faults are left out. A system whose workers have stalled has not recovered, even if it accepts writes.
  */
-export function listRecoveries({ faults, notes }: RunView, endedEarly: boolean): Results['recoveries'] {
-  const healed = faults.all.filter(({ status, to }) => status !== 'skipped' && to !== null);
+export function listRecoveries(view: RunView, endedEarly: boolean): Results['recoveries'] {
+  const { faults, notes } = view;
+  const healed = faults.all.filter(
+    (one) => one.status !== 'skipped' && one.to !== null && !onlyPrepares(view, one),
+  );
   const stalled = notes.some(({ kind }) => kind === 'stall') ? healed.at(-1) : undefined;
   return healed.flatMap(({ id: faultId, kind, to }) => {
     const hasStalled = (to ?? 0) >= (stalled?.from ?? Infinity);

@@ -10,9 +10,14 @@ export interface Connectivity {
   /** The nodes whose process has ended. */
   readonly stopped: readonly string[];
   /**
-   * Whether every other node is either down or cut off from that group in both directions, and nothing else is wrong.
+   * The connected nodes that belong to every such group. Either end of a cut link may be the one that has lost its
+   * leader, so only the writes through these nodes show whether the system serves.
    */
+  readonly witnesses: readonly string[];
+  /** Whether nothing is wrong except that nodes are down and links are cut. */
   readonly isClean: boolean;
+  /** Whether a node outside the group has kept a link to it, in either direction. */
+  readonly isCutPartly: boolean;
 }
 
 /** If a fault has only these effects, the topology shows everything that the fault does to the service. */
@@ -55,7 +60,9 @@ export function connectivityOf(
         node !== first && group.every((one) => cuts(one, node) === 0) ? [...group, node] : group,
       [first],
     );
-  const connected = present.map(groupOf).sort((a, b) => b.length - a.length)[0] ?? [];
+  const groups = present.map(groupOf).sort((a, b) => b.length - a.length);
+  const [connected = []] = groups;
+  const largest = groups.filter(({ length }) => length === connected.length);
   // `tolerates` was declared for the cluster's initial size. So if the connected nodes are not a majority, the members
   // that were removed count as failed.
   const lacking = 2 * connected.length > nodes.length ? 0 : Math.max(0, runNodes.length - nodes.length);
@@ -63,8 +70,10 @@ export function connectivityOf(
     nodes: [...nodes, ...runNodes.filter((node) => !nodes.includes(node)).slice(0, lacking)],
     connected: connected.sort(),
     stopped,
-    isClean:
-      faults.every((fault) => removing.includes(fault) || isShown(fault)) &&
-      present.every((node) => connected.includes(node) || connected.every((one) => cuts(one, node) === 2)),
+    witnesses: connected.filter((node) => largest.every((group) => group.includes(node))),
+    isClean: faults.every((fault) => removing.includes(fault) || isShown(fault)),
+    isCutPartly: present.some(
+      (node) => !connected.includes(node) && connected.some((one) => cuts(one, node) < 2),
+    ),
   };
 }

@@ -1,7 +1,10 @@
 // An outage is a time in which writes failed or hung and no write was accepted, although a majority of the nodes could
 // reach each other. It is divided into periods, one for each state of the faults and the topology, since each change
 // may force another failover.
+//
+// The nodes outside the largest group that is fully connected count as failed. So a cut link is one failure at most.
 import type { FaultRecord, OperationEvent, Topology } from '../history/event.ts';
+import type { RunStart } from '../history/run-notes.ts';
 import type { WriteOutcome } from '../history/writes.ts';
 import { connectivityOf, type Connectivity } from './connectivity.ts';
 
@@ -14,6 +17,8 @@ export const ENOUGH_FAILURES = 3;
 const HANGING_NS = 1e9;
 /** After this time without a failed write, the clients have stopped trying. */
 const IDLE_NS = 10e9;
+/** A kill or a cut is recorded when it is ordered, so a write may still reach the node for this long. */
+const ONSET_NS = 0.5e9;
 
 export interface Period {
   readonly from: number;
@@ -21,6 +26,10 @@ export interface Period {
   /** The ids of the faults in force. */
   readonly faults: readonly string[];
   readonly hasMajority: boolean;
+  /** The nodes that are down or cut off. */
+  readonly absent: readonly string[];
+  /** When a write was last accepted before the period. */
+  readonly writtenAt: number;
   /** The number of writes that failed during the period, or were hanging at its end. */
   readonly failures: number;
   /** See {@link Outages.failedNodes}. */
@@ -48,6 +57,11 @@ export class Outages {
   #failedSinceWrite: ReadonlySet<string> | undefined;
   /** The earlier periods of the present outage. */
   #periods: Period[] = [];
+  /** When the absent nodes last changed. */
+  #changedAt = 0;
+  /** The nodes without which a write was accepted, and how many of them were absent at once. */
+  readonly #spared = { nodes: new Set<string>(), most: 0 };
+  #writtenAt = 0;
   #from = 0;
   #failures = 0;
   /** When the first of the outage's failed writes began, and when the last ended. */
@@ -62,6 +76,11 @@ export class Outages {
     return isClean && this.#faults.length > 0 && connected.length < nodes.length ? failed : undefined;
   }
 
+  /** Whether the system has accepted a write without each of these nodes, and without that many nodes at once. */
+  hasServedWithout(nodes: readonly string[]): boolean {
+    return nodes.length <= this.#spared.most && nodes.every((node) => this.#spared.nodes.has(node));
+  }
+
   /** All outages, including an outage that is still going on at `time`. */
   until(time: number): Outage[] {
     return [...this.#ended, ...this.#present(time, false)];
@@ -70,12 +89,13 @@ export class Outages {
   /** Call when a fault begins or ends, or with a new `topology`. */
   change(
     time: number,
-    nodes: readonly string[],
+    run: RunStart | undefined,
     active: readonly FaultRecord[],
     topology = this.#topology,
   ): void {
-    const [connectivity, faults] = [connectivityOf(nodes, active, topology), active.map(({ id }) => id)];
+    const [connectivity, faults] = [connectivityIn(run, active, topology), active.map(({ id }) => id)];
     this.#topology = topology;
+    if (absentIn(connectivity).join() !== absentIn(this.#connectivity).join()) this.#changedAt = time;
     if (
       JSON.stringify([connectivity.connected, faults]) !==
       JSON.stringify([this.#connectivity.connected, this.#faults])
@@ -94,10 +114,10 @@ export class Outages {
   }
 
   /** Call when the clients start or stop writing. */
-  restart(time: number, nodes: readonly string[]): void {
+  restart(time: number, run: RunStart | undefined): void {
     this.#end(time, false);
     this.#writes.clear();
-    if (this.#faults.length === 0) this.#connectivity = connectivityOf(nodes, [], this.#topology);
+    if (this.#faults.length === 0) this.#connectivity = connectivityIn(run, [], this.#topology);
   }
 
   begin(write: OperationEvent): void {
@@ -111,6 +131,8 @@ export class Outages {
       const { stopped } = this.#connectivity;
       if (this.#restarted.size > stopped.length) this.#restarted = new Set(stopped);
       this.#noteFailed([]);
+      this.#writtenAt = time;
+      if (write.time > this.#changedAt + ONSET_NS) this.#noteServed(absentIn(this.#connectivity));
     } else if (this.#isConnected(write)) {
       this.#refusingSince = outcome === 'failed' ? undefined : (this.#refusingSince ?? time);
       if (outcome === 'failed') {
@@ -122,14 +144,18 @@ export class Outages {
   }
 
   #noteFailed(earlier: Iterable<string>): void {
-    const { nodes, connected, isClean } = this.#connectivity;
-    const failed = nodes.filter((node) => !connected.includes(node));
-    this.#failedSinceWrite = isClean ? new Set([...earlier, ...failed]) : undefined;
+    const failed = new Set([...earlier, ...absentIn(this.#connectivity)]);
+    this.#failedSinceWrite = this.#connectivity.isClean ? failed : undefined;
+  }
+
+  #noteServed(absent: readonly string[]): void {
+    for (const node of absent) this.#spared.nodes.add(node);
+    this.#spared.most = Math.max(this.#spared.most, absent.length);
   }
 
   #isConnected({ node }: OperationEvent): boolean {
-    const { nodes, connected } = this.#connectivity;
-    return node === undefined || connected.includes(node) || !nodes.includes(node);
+    const { nodes, witnesses } = this.#connectivity;
+    return node === undefined || witnesses.includes(node) || !nodes.includes(node);
   }
 
   #hanging(time: number): OperationEvent[] {
@@ -144,6 +170,8 @@ export class Outages {
       to,
       faults: this.#faults,
       hasMajority: hasMajority(this.#connectivity),
+      absent: absentIn(this.#connectivity),
+      writtenAt: this.#writtenAt,
       failures: this.#failures + this.#hanging(to).length,
       failedNodes: this.failedNodes,
       failedSinceWrite: this.#failedSinceWrite?.size,
@@ -169,6 +197,23 @@ export class Outages {
     [this.#periods, this.#from, this.#failures, this.#refusingSince] = [[], time, 0, undefined];
     this.#failed = { from: Infinity, to: -Infinity };
   }
+}
+
+function connectivityIn(
+  run: RunStart | undefined,
+  active: readonly FaultRecord[],
+  topology: Topology | undefined,
+): Connectivity {
+  const connectivity = connectivityOf(run?.nodes ?? [], active, topology);
+  const { connected, isClean, isCutPartly } = connectivity;
+  // Without a majority, as in an application of two services, there may be no witness.
+  const witnesses =
+    run?.demandsService === true && hasMajority(connectivity) ? connectivity.witnesses : connected;
+  return { ...connectivity, witnesses, isClean: isClean && (run?.demandsService === true || !isCutPartly) };
+}
+
+function absentIn({ nodes, connected }: Connectivity): string[] {
+  return nodes.filter((node) => !connected.includes(node));
 }
 
 function hasMajority({ nodes, connected }: Connectivity): boolean {

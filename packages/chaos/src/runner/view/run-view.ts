@@ -171,7 +171,7 @@ export class RunView {
     if (note === undefined) this.faults.observe(event, event.value as FaultRecord);
     else if (note.topology === undefined) this.notes.push({ ...note, time });
     if (note === undefined || note.topology !== undefined)
-      this.outages.change(time, this.run?.nodes ?? [], this.faults.active, note?.topology);
+      this.outages.change(time, this.run, this.faults.active, note?.topology);
     if (note?.topology !== undefined) this.hits.change(time, note.topology, this.faults.active);
     this.application ??= note?.application;
     const phase = phaseOf(event);
@@ -182,7 +182,7 @@ export class RunView {
     if ([...this.phases.keys()].at(-1) === 'main')
       this.mainPhase = { nanoseconds: time - (this.phases.get('main') ?? 0), invocations: this.invocations };
     this.phases.set(phase, time);
-    if (phase !== 'quiet') this.outages.restart(time, run?.nodes ?? []);
+    if (phase !== 'quiet') this.outages.restart(time, run);
   }
 
   #observeOutcome(invocation: OperationEvent, completion: OperationEvent): void {

@@ -46,6 +46,8 @@ class NodeStreak extends Streak {
   /** The counts of the node's first operations, from before anything was wrong. */
   readonly sample = { tried: 0, ok: 0 };
   hasAnswered: boolean | undefined;
+  /** Whether it answered before the first fault. */
+  hasAnsweredAtFirst = false;
 }
 
 /** Tracks when the system and each of its nodes last accepted a write or served a read. */
@@ -59,6 +61,8 @@ export class Service {
   hasWrites = false;
   takenWrites = 0;
   readonly #byNode = { read: new Map<string, NodeStreak>(), write: new Map<string, NodeStreak>() };
+  /** The nodes through which an operation ended without an answer. */
+  readonly unanswering = new Set<string>();
   /** When the last write ended whose node the runner had chosen. */
   #routedAt = -1;
   #hasAnswered = false;
@@ -69,13 +73,14 @@ export class Service {
 
   add(
     invocation: OperationEvent,
-    { time, error, final }: OperationEvent,
+    { time, type, error, final }: OperationEvent,
     kind: Kind,
     outcome: WriteOutcome,
   ): void {
     const { f, node, request, beside } = invocation;
     const isOfWorkload = request === undefined && beside !== true;
     this.hasWrites ||= kind === 'write';
+    if (type === 'info' && node !== undefined) this.unanswering.add(node);
     if (kind === 'write' && outcome === 'taken') this.firstWriteAt ??= time;
     // The final dequeues of a queue do not show whether it accepts new elements.
     if (final === true) return;
@@ -101,6 +106,7 @@ export class Service {
     if (node === undefined) return;
     const [streak, isOk] = [this.through(node, kind), outcome !== 'failed'];
     streak.hasAnswered ||= isOk;
+    streak.hasAnsweredAtFirst ||= isOk && !hasFault;
     this.#hasAnswered ||= isOk;
     if (!this.#hasAnswered || hasFault || streak.sample.tried === SAMPLE.most) return;
     streak.sample.tried++;
@@ -145,6 +151,12 @@ export class Service {
     const nodesWith = (answer: boolean): Set<string> =>
       new Set(all.filter(([, { hasAnswered }]) => hasAnswered === answer).map(([node]) => node));
     return [...nodesWith(false)].filter((node) => !nodesWith(true).has(node)).sort();
+  }
+
+  /** The nodes whose clients had an operation succeed. */
+  reached(): { node: string; hasServedAtFirst: boolean }[] {
+    const answering = [...this.#byNode.read, ...this.#byNode.write].filter(([, one]) => one.hasAnswered);
+    return answering.map(([node, one]) => ({ node, hasServedAtFirst: one.hasAnsweredAtFirst }));
   }
 
   /** The streaks of the system and of these nodes. Each key is the phrase that describes a failure of that streak. */

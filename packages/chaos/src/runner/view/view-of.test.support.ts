@@ -19,6 +19,7 @@ export function recordedView(given: Partial<RunStart> = {}): {
     reads: [],
     refusals: {},
     hasOwnGenerator: false,
+    demandsService: true,
     electionTimeoutMs: 0,
     nodes: ['n1', 'n2', 'n3'],
     leadership: 'elected',

@@ -6,6 +6,7 @@ export default defineTest({
   compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api'], worker: ['worker'], redis: ['redis'] },
   clientRoles: ['api'],
+  tolerates: 0,
   client,
   // BullMQ takes up to a minute and a half to retry the job of a worker that crashed.
   workload: { ...orders, convergenceMs: 100_000 },

@@ -6,6 +6,7 @@ export default defineTest({
   compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api1', 'api2'], redis: ['redis'] },
   clientRoles: ['api'],
+  tolerates: 0,
   client,
   workload: 'set',
   rate: 15,

@@ -6,6 +6,7 @@ export default defineTest({
   compose: `${import.meta.dirname}/compose.yml`,
   nodes: { api: ['api'], postgres: ['postgres'] },
   clientRoles: ['api'],
+  tolerates: 0,
   client,
   workload: 'set',
   rate: 50,

@@ -31,7 +31,7 @@ const KILL = { effect: 'stops', what: 'kill', isInMidWork: true } as const;
 const SILENCE = { effect: 'isolates', what: 'long isolation', leastMs: SILENCE_MS } as const;
 const ROLLING_RESTART: Goal = { effect: 'restarts-in-turn', what: 'rolling restart', on: 'any node' };
 const DEPLOYMENT = { effect: 'shuts-down', what: 'graceful stop' } as const;
-const PAUSE = { effect: 'pauses', what: 'pause', leastMs: PAUSE_MS } as const;
+const PAUSE = { effect: 'pauses', what: 'pause', leastMs: PAUSE_MS, acceptsShorter: true } as const;
 const VANISHING = { effect: 'abandons-connections', what: 'vanished machine', isThorough: true } as const;
 const EXTENDED_OUTAGE = {
   effect: 'stops',

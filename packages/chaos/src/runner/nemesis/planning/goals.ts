@@ -20,6 +20,8 @@ export interface Goal {
   readonly what: string;
   /** How long the fault must last, if longer than usual. */
   readonly leastMs?: number;
+  /** Set if `leastMs` is only for the plan, and a shorter fault meets the goal too. */
+  readonly acceptsShorter?: boolean;
   /** How many writes a node must miss. */
   readonly leastWrites?: number;
   /** Set if only a thorough run has this goal. */

@@ -2,7 +2,7 @@ import { reachesMajority, type Effect } from '../../history/effects.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import type { FaultWindow as Window } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
-import { goalsOf, victimOf, type Goal } from './goals.ts';
+import { goalsOf, nameOfGoal, victimOf, type Goal } from './goals.ts';
 
 /** The goals that no fault has met so far, without the goals that cannot apply to a system of this shape. */
 export function findUnmetGoals(view: RunView, installed: readonly Window[] = view.faults.installed): Goal[] {
@@ -38,7 +38,7 @@ function findAllUnmet({ run, leaderTerms, application }: RunView, installed: rea
   };
   const meets = (goal: Goal, fault: Window): boolean =>
     hasEffect(fault, goal.effect) &&
-    ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0) &&
+    (goal.acceptsShorter === true || ((fault.to ?? Infinity) - fault.from) / 1e6 >= (goal.leastMs ?? 0)) &&
     Number(fault.measured?.['missedWrites'] ?? Infinity) >= (goal.leastWrites ?? 0) &&
     (goal.isSlowedDown !== true || isSlowedDown(fault)) &&
     // A sequence lists every node that it might hit, so its list does not prove that a particular node was hit.
@@ -60,6 +60,23 @@ function isPlannable({ end }: RunView, { effect, isSlowedDown = false }: Goal): 
   return needed.every((one) => end?.thoroughEffects?.includes(one) ?? true);
 }
 
+/** The faults that took effect, and their steps. A step of a fault can meet a goal too. */
+function withSteps({ faults, hits }: RunView): Window[] {
+  return [...faults.installed, ...hits.all.filter(({ id }) => faults.get(id)?.status === 'installed')];
+}
+
+/** How many goals the run met, among those that a run without a time limit could meet on this machine. */
+export function countGoals(view: RunView): { met: number; all: number } {
+  const countUnmet = (installed: readonly Window[]): number =>
+    new Set(
+      findUnmetGoals(view, installed)
+        .filter((goal) => isPlannable(view, goal))
+        .map(nameOfGoal),
+    ).size;
+  const all = countUnmet([]);
+  return { met: all - countUnmet(withSteps(view)), all };
+}
+
 /** `victims`: the targets of the unmet goals of one class, as {@link victimOf} names them. */
 function describeMissed(what: string, victims: readonly string[]): string {
   const fault = `${/^[aeiou]/.test(what) ? 'an' : 'a'} ${what}`;
@@ -71,14 +88,11 @@ function describeMissed(what: string, victims: readonly string[]): string {
 
 /**
  * The lines of `Untested` that concern goals: one for each class of fault that was injected but missed a goal, one for
- * all classes that were not tried, and one for those that need a thorough run. A step of a fault can meet a goal too.
+ * all classes that were not tried, and one for those that need a thorough run.
  */
 export function describeUnmet(view: RunView): string[] {
-  const { faults, hits } = view;
-  const installed = [
-    ...faults.installed,
-    ...hits.all.filter(({ id }) => faults.get(id)?.status === 'installed'),
-  ];
+  const { faults } = view;
+  const installed = withSteps(view);
   const missed = new Map<string, Set<string>>();
   const untried = new Map<Effect, string>();
   for (const goal of findUnmetGoals(view, installed)) {

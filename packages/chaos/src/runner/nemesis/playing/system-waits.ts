@@ -118,7 +118,7 @@ export class SystemWaits {
     this.#healed = undefined;
     const fault = { ...head, effects, plannedMs: planned.stopMs - planned.startMs };
     const services = this.#services?.recoveryFrom(fault);
-    return await awaitRecovery(this.#options, active.head.description, services, !this.#awaits.load);
+    return await awaitRecovery(this.#options, head.description, services, !this.#awaits.load);
   }
 }
 
@@ -128,5 +128,6 @@ export class SystemWaits {
  */
 function mayTolerate({ run, application }: RunView): number {
   const isPatient = run?.depth === 'thorough' && application === undefined;
-  return run?.tolerates ?? (isPatient ? Math.floor((run.nodes.length - 1) / 2) : 0);
+  const promised = run?.tolerates ?? 0;
+  return promised === 0 && isPatient ? Math.floor((run.nodes.length - 1) / 2) : promised;
 }

@@ -233,6 +233,16 @@ it.each([
   },
 );
 
+it('the summary does not list a pause as untested that was shorter than those of a default run', async () => {
+  const { results } = await runShop({}, { nemesis: ['pause'] });
+  expect(results.exposure?.notExercised.join()).not.toContain('pause');
+});
+
+it('the line of the verdict says how many goals were met within a time limit', async () => {
+  const { summary } = await runShop({}, { timeLimit: 30 });
+  expect(summary).toMatch(/^VALID: .*; only \d of 1\d goals were met within the time limit\.$/m);
+});
+
 describe('the thorough run of an application', () => {
   const fields = { thorough: true, workload: declared, rate: 2 };
 

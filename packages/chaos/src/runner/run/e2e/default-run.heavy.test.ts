@@ -381,11 +381,13 @@ describe('a stored plan', () => {
   });
 });
 
-it('unavailability while one node is down makes a run invalid only if the test sets `tolerates`', async () => {
+it('unavailability while one node is down is judged by `tolerates`, and is an open question without it', async () => {
   const needsAll: Traits = { refuses: ({ down }) => down.size > 0 };
   const kills = { nemesis: nemesis({ faults: ['kill'] }) };
   const { results } = await run(needsAll, kills);
-  expect([results.verdict, results.remarks?.join()]).toEqual([
+  expect(results).toMatchObject({ verdict: 'unknown', assumptions: [{ code: 'undeclared_tolerance' }] });
+  const { results: allowed } = await run(needsAll, { ...kills, tolerates: 0 });
+  expect([allowed.verdict, allowed.remarks?.join()]).toEqual([
     'valid',
     expect.stringContaining('no write succeeded for'),
   ]);

@@ -279,8 +279,13 @@ function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results
   return [`Memory:     at most ${formatMegabytes(use.peakRssBytes)} in the runner while the nodes ran`];
 }
 
-function verdictSentence({ system }: ExperimentRecord, { verdict, waived = [] }: Results): string {
-  const except = waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`;
+function verdictSentence({ system }: ExperimentRecord, results: Results): string {
+  const { verdict, waived = [] } = results;
+  // A violation may have ended the run before its time limit.
+  const goals = verdict === 'invalid' ? undefined : results.exposure?.goals;
+  const except =
+    (goals === undefined ? '' : `; only ${goals.met} of ${goals.all} goals were met within the time limit`) +
+    (waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`);
   switch (verdict) {
     case 'valid':
       return `no violation found in ${system}${except}.`;

@@ -13,7 +13,7 @@ export function describeRun(
   environment: Environment,
   workload: Workload,
   recoveryMs: number,
-  { depth }: Policy,
+  { depth, choosesDuration }: Policy,
 ): RunStart {
   const { nodes, waive = [], tolerates, availability, stricterThan } = experiment;
   const spared = environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
@@ -30,6 +30,8 @@ export function describeRun(
     ...(environment.system.members === undefined && { hasFixedMembers: true }),
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
     ...definedOf({ tolerates, availability, stricterThan, depth }),
+    ...(depth !== undefined && !choosesDuration && { isTimeLimited: true }),
+    demandsService: true,
     leadership: environment.system.leadership ?? 'elected',
     electionTimeoutMs: environment.system.electionTimeoutMs,
     recoveryMs,

@@ -96,6 +96,7 @@ export const SETTINGS = {
   overlap: whole(1, 9),
   thorough: z.boolean('expected true or false'),
   strict: z.boolean('expected true or false'),
+  tolerates: whole(0, 8),
   concurrency: whole(1, 1000),
   rate: z.coerce
     .number('expected operations per second')

@@ -1,10 +1,13 @@
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import { withError } from '../../environment/process/exits/log-tail.ts';
+import type { FaultWindow } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Crash } from '../results.ts';
 
 const QUOTED_LINES = 3;
+/** The strikes of a round overlap, so the last one need not be the cause. */
+const NAMED_STEPS = 2;
 
 /** The exits and restarts of nodes that the runner did not cause, in their order. */
 export function findCrashes(
@@ -20,6 +23,22 @@ export function findCrashes(
 
 export function describeCrash({ description, time, isAtStart }: Crash): string {
   return `${description}, ${isAtStart ? 'while the system started' : `${formatDuration(time / 1e6)} into the run`}`;
+}
+
+/**
+ * Adds to the description of a random round or a sequence its last steps before the crash, and the last step that
+ * concerned the crashed node.
+ */
+export function withStrikes(faults: readonly FaultWindow[], { node, time }: Crash): FaultWindow[] {
+  return faults.map((fault) => {
+    const steps = fault.steps?.filter((step) => step.time <= time) ?? [];
+    const own = steps.findLast(({ description }) => description.split(/[\s,]+/).includes(node));
+    const named = steps
+      .filter((step, at) => step === own || at >= steps.length - NAMED_STEPS)
+      .map((step) => `${step.description} at ${formatDuration(step.time / 1e6)}`);
+    if (named.length === 0 || (fault.to ?? Infinity) < time) return fault;
+    return { ...fault, description: `${named.join(', then ')}, during ${fault.description}` };
+  });
 }
 
 /** The few lines of the node's log that the summary prints under a crash. */

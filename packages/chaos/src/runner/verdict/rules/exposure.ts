@@ -2,7 +2,7 @@ import type { CheckerResult } from '../../checkers/checker.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { describeUntestedClocks } from '../../nemesis/faults/clock/clock-coverage.ts';
 import { isPartition } from '../../nemesis/faults/network/partition-evidence.ts';
-import { describeUnmet } from '../../nemesis/planning/unmet-goals.ts';
+import { countGoals, describeUnmet } from '../../nemesis/planning/unmet-goals.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { CheckReport, Exposure } from '../results.ts';
@@ -82,7 +82,8 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     );
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
-  return exposure;
+  const goals = run.isTimeLimited === true ? countGoals(view) : undefined;
+  return goals !== undefined && goals.met < goals.all ? { ...exposure, goals } : exposure;
 }
 
 /**

@@ -41,6 +41,7 @@ export default defineTest({
   workload: { ...workload, convergenceMs: 500 },
   env: 'local',
   nemesis: ['kill'],
+  tolerates: 0,
   interval: 2,
   timeLimit: 6,
   rate: 30,
