@@ -50,12 +50,16 @@ export async function runSeries(series: Series, output: Output): Promise<number>
     const first = settings.seed ?? Number(test.seed ?? randomInt(0, 2 ** 32));
     const { verdict, runs } = await repeatTest(
       { count, jobs, seed: first, signal: runner.signal, junit, markdown },
-      async (seed, number) => {
-        output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${plan?.seed ?? seed}.\n`);
+      async (seed, number, needless) => {
+        const onStart = (): void => {
+          needless.throwIfAborted();
+          output.write(`${count > 1 ? `Run ${number} of ${count}. ` : ''}Seed ${plan?.seed ?? seed}.\n`);
+        };
         // The progress lines of several runs would overwrite each other.
         const outcome = await runner.run(
           { seed, plan, showsProgress: Math.min(jobs, count) === 1 },
           Math.min(jobs, count - number + 1),
+          onStart,
         );
         output.write(`${summarize(outcome.experiment, outcome.results, outcome.folder.file('report'))}\n`);
         return outcome;

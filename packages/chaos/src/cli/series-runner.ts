@@ -50,22 +50,31 @@ export class SeriesRunner {
     }
   }
 
-  /** Performs a run. `jobs` is the number of runs that are performed in parallel. */
-  async run(request: RunRequest, jobs = 1): Promise<RunOutcome> {
-    return await this.#perform(request, jobs).catch(async (error: Error & { violatedIn?: string }) => {
-      if (error.violatedIn === undefined) throw error;
-      const abandoned = { directory: error.violatedIn, why: error.message };
-      return await this.#perform({ ...request, abandoned }, 1);
-    });
+  /**
+   * Performs a run. `jobs` is the number of runs that are performed in parallel. The run may have to wait for those
+   * before it. `onStart` is called after that wait, and cancels the run if it throws.
+   */
+  async run(request: RunRequest, jobs = 1, onStart?: () => void): Promise<RunOutcome> {
+    return await this.#perform(request, jobs, onStart).catch(
+      async (error: Error & { violatedIn?: string }) => {
+        if (error.violatedIn === undefined) throw error;
+        const abandoned = { directory: error.violatedIn, why: error.message };
+        return await this.#perform({ ...request, abandoned }, 1);
+      },
+    );
   }
 
-  async #perform(request: RunRequest, jobs: number): Promise<RunOutcome> {
-    if (this.series.file === undefined) return await (this.#batch[0] as RunInstance).run(request);
+  async #perform(request: RunRequest, jobs: number, onStart?: () => void): Promise<RunOutcome> {
+    if (this.series.file === undefined) {
+      onStart?.();
+      return await (this.#batch[0] as RunInstance).run(request);
+    }
     const begun = this.#turn.then(async () => {
       // A test may create or remove files when it is loaded and when it exits. So no instance is loaded or ended while
       // any nodes are running.
       if (this.#runs.length === this.#batch.length) await this.#endBatch();
       if (this.#runs.length === 0) await this.#fillBatch(jobs);
+      onStart?.();
       const running = (this.#batch[this.#runs.length] as RunInstance).run(request);
       this.#runs.push(running);
       return { running };

@@ -106,6 +106,17 @@ describe.concurrent('a test file', () => {
     expect(calls).toBe('load load verdict verdict exit exit load verdict exit');
   });
 
+  it('is not run again if a run has become invalid while the next was waiting for its turn', async (context) => {
+    const { code, output, calls } = await run(
+      context,
+      '--test-count 2 --jobs 2',
+      `${FIXED_PORT} isBroken = true;`,
+    );
+    expect(code, output).toBe(1);
+    expect(output).not.toMatch(/Run 2 of|also an error/);
+    expect(calls.match(/verdict/g)).toHaveLength(1);
+  });
+
   it('is run sequentially despite --jobs if it cannot be loaded twice at the same time', async (context) => {
     const { code, output, calls } = await run(context, '--test-count 2 --jobs 2', FIXED_PORT);
     expect(code, output).toBe(0);

@@ -51,11 +51,12 @@ export interface RepeatOutcome {
 /**
  * Runs a test with consecutive seeds until a run is invalid. `number` counts from 1. If a run rejects, this function
  * writes the error to the output files and then rejects too. But if another run is invalid, the error causes only a
- * warning.
+ * warning. `needless` is aborted once a run is invalid, so that a run which is still waiting to start can reject with
+ * its reason instead.
  */
 export async function repeatTest(
   options: RepeatOptions,
-  run: (seed: number, number: number) => Promise<FinishedRun>,
+  run: (seed: number, number: number, needless: AbortSignal) => Promise<FinishedRun>,
 ): Promise<RepeatOutcome> {
   checkOptions('repeatTest', schema, options);
   const { count = 1, jobs = 1, seed, signal, junit, markdown } = options;
@@ -72,16 +73,24 @@ export async function repeatTest(
   await write(markdown, '');
   let error: string | undefined;
   let begun = 0;
+  const needless = new AbortController();
   let writing = Promise.resolve();
   const work = async (): Promise<void> => {
     try {
       while (begun < count && !isInvalid() && error === undefined && signal?.aborted !== true) {
         const at = begun++;
         await (writing = writing.then(() => write(junit, renderJunit(runs, unfinished()))));
-        const { folder, experiment, results } = await run(at === 0 ? seed : (seed + at) % 2 ** 32, at + 1);
+        if (isInvalid()) return;
+        const { folder, experiment, results } = await run(
+          at === 0 ? seed : (seed + at) % 2 ** 32,
+          at + 1,
+          needless.signal,
+        );
         runs.push({ folder, experiment, results });
+        if (isInvalid()) needless.abort();
       }
     } catch (thrown) {
+      if (needless.signal.aborted && thrown === needless.signal.reason) return;
       error ??= messageOf(thrown);
       throw thrown;
     }

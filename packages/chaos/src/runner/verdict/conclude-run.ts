@@ -107,7 +107,12 @@ export function concludeRun(findings: RunFindings): Results {
   // The sentence of a stall already names its fault, so no faults are appended.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
   const endedEarly = findings.wasStopped === true || hasReason(runErrors, 'interrupted');
-  const assumptions = [...(view.end?.assumptions ?? []), ...assumptionOfRefusals(view), ...assumptionOfTolerance(view), ...assumptionOfStandbys(view)];
+  const assumptions = [
+    ...(view.end?.assumptions ?? []),
+    ...assumptionOfRefusals(view),
+    ...assumptionOfTolerance(view),
+    ...assumptionOfStandbys(view),
+  ];
   if (!reports.some(isInvalid)) assumptions.push(...assumptionOfClocks(view, findings.requirements));
   const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
   const { verdict, causes } = conclude(reports, own, located, [
