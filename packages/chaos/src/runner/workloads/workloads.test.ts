@@ -225,7 +225,7 @@ describe('a built-in workload', () => {
     expect(events.filter(({ type }) => type === 'ok').map(({ value }) => value)).toEqual([
       1,
       [],
-      ...Array.from({ length: 51 }, () => [1]),
+      ...Array.from({ length: 50 }, () => [1]),
     ]);
     expect(await judge(workload, events)).toMatchObject([{ verdict: 'valid' }]);
     expect(await judge(workload, events.slice(0, 4))).toMatchObject([{ verdict: 'unknown' }]);

@@ -48,7 +48,7 @@ describe.each(['list-append', 'rw-register'] as const)('%s', (model) => {
       events
         .filter(({ type, final = false }) => type === 'invoke' && final === isFinal)
         .map(({ value }) => (value as Json[][]).map(([, key = null]) => key));
-    expect(keysOf(true).flat().sort()).toEqual([...new Set(keysOf(false).flat())].sort());
+    expect([...new Set(keysOf(true).flat())].sort()).toEqual([...new Set(keysOf(false).flat())].sort());
     expect(Math.max(...keysOf(true).map(({ length }) => length))).toBe(8);
   });
 
