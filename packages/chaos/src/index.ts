@@ -133,7 +133,6 @@ export {
   type LinearizabilityOptions,
   type ModelName,
 } from './runner/verdict/linearizability.ts';
-export type { KeysCheck, KeysResults, KeysViolation } from './runner/verdict/keys-results.ts';
 export type { NodeLog, RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
 export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';
 export type { RunRequirements } from './runner/verdict/efficacy.ts';

@@ -85,7 +85,7 @@ for (const { args, verdict, shows, violates } of EXAMPLES) {
         last = await command(
           `run --system ${args} ${length} --env namespaces --seed 1 --keys 4 --rate 400 --min-operations 20`,
         );
-        const status = violates && last.results.checks?.[0]?.isolation?.levels[violates];
+        const status = violates && last.results.checks[0]?.isolation?.levels[violates];
         const isShown = (shows?.test(last.summary) ?? true) && (status ?? 'violated') === 'violated';
         if (last.results.verdict !== 'unknown' && isShown) break;
         if (verdict === 'valid') expect(last.results.verdict, last.summary).not.toBe('invalid');

@@ -8,7 +8,6 @@ it('a run shows a finding only if it has the expected kind of violation', () => 
     verdict: 'invalid',
     rules: [{ name: 'crashes', verdict: 'invalid' }],
     checks: [{ name: 'set', verdict: 'invalid', counts: { lost: 0, unexpected: 2 } }],
-    linearizability: { verdict: 'valid' },
   } as unknown as Results;
   const anomalies = ['lost', 'unexpected', 'nonlinearizable', 'isolation'] as const;
   expect(anomalies.filter((anomaly) => shows(results, anomaly))).toEqual(['unexpected']);

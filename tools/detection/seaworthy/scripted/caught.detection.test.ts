@@ -90,9 +90,7 @@ async function runMutant(mutant: Bug | null, play: Play): Promise<RunOutcome> {
 
 /** The `f` of each operation that explains the anomaly of `key`. */
 function named({ results, history }: RunOutcome, key: string): string[] {
-  const indices = new Set(
-    results.linearizability.anomalies.find((anomaly) => anomaly.key === key)?.operations,
-  );
+  const indices = new Set(results.checks[0]?.violations.find((anomaly) => anomaly.key === key)?.operations);
   return history.flatMap((event) =>
     event.process !== 'nemesis' && indices.has(event.index) ? [event.f] : [],
   );
@@ -111,15 +109,14 @@ describe('a run catches', () => {
     const outcome = await runMutant(MUTANTS.earlyAnswers, PLAYS.isolation);
     expect(outcome.results.verdict).toBe('invalid');
     expect(named(outcome, KEYS.minority)).toEqual(['put', 'get']);
-    expect(outcome.results.invariants.verdict).toBe('valid');
+    expect(outcome.results.checks).toContainEqual({ name: 'invariants', verdict: 'valid', violations: [] });
   });
 
   it('a vote that is not persisted', async () => {
     const { results } = await runMutant(MUTANTS.forgottenVote, PLAYS.restarts);
     expect(results.verdict).toBe('invalid');
-    expect(results.invariants.violations[0]).toMatchObject({ invariant: 'votes are remembered' });
-    expect(results.invariants.violations[0]?.sentence).toMatch(
-      /n\d voted for n\d in term \d+, but after its restart remembered no vote/,
+    expect(results.checks.find(({ name }) => name === 'invariants')?.violations[0]?.sentence).toMatch(
+      /\(votes are remembered\): n\d voted for n\d in term \d+, but after its restart remembered no vote/,
     );
   });
 

@@ -89,7 +89,7 @@ export async function checkRunHistory(
   }
   if (html === undefined) return outcome;
   await checkModel(source, options);
-  if (results.checks?.some((check) => check.model !== undefined) === true) return outcome;
+  if (results.checks.some((check) => check.model !== undefined)) return outcome;
   return withAdvice(
     outcome,
     'The picture shows whether the history is linearizable. The verdict above does not require linearizability.',
@@ -130,7 +130,7 @@ function transactionFlags(
 }
 
 function summarize(results: Results, model: string, milliseconds: number): Outcome {
-  const { verdict, reasons, checks = [], rules = [], waived = [], operations } = results;
+  const { verdict, reasons, checks, rules = [], waived = [], operations } = results;
   const summary = {
     verdict,
     model,

@@ -68,7 +68,7 @@ describe('isolation', () => {
     ['snapshot-isolation', 'valid', /Allowed: +`?write skew \(G2-item\): /],
   ] as const)('reports a cycle in every output format at the level %s', async (level, verdict, line) => {
     const results = await resultsOf(isolation('list-append', level), history(...SKEW));
-    const { violations = [], allowed = [] } = results.checks?.[0] ?? {};
+    const { violations = [], allowed = [] } = results.checks[0] ?? {};
     const [{ cycle = [], operations = [] } = {}] = [...violations, ...allowed];
     expect([results.verdict, cycle.length, operations.toSorted()]).toEqual([verdict, 2, [0, 1]]);
     const experiment = { name: 'test', system: 'db', seed: 1, hasRaftLogs: false } as ExperimentRecord;
@@ -87,7 +87,7 @@ describe('isolation', () => {
     const others = [{ process: 2, f: 'read', value: 7 }, txn(3, 'w x 1', { f: 'registers' })];
     const events = history(others, ...SKEW, [txn(3, 'r x 1', { f: 'registers' })]);
     const lists = await resultsOf(isolation('list-append'), events);
-    expect(lists.checks?.[0]?.violations[0]?.operations?.toSorted()).toEqual([4, 5]);
+    expect(lists.checks[0]?.violations[0]?.operations?.toSorted()).toEqual([4, 5]);
     const registers = await resultsOf(isolation('rw-register', 'serializable', { f: 'registers' }), events);
     expect(registers.checks).toMatchObject([{ verdict: 'valid', counts: { transactions: 2 } }]);
   });

@@ -4,7 +4,7 @@ import { RunView } from '../view/run-view.ts';
 import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import type { FaultRecord, HistoryEvent } from './event.ts';
 import { parseHistory } from './reader.ts';
-import { upgradeHistory, upgradeRecord } from './upgrade.ts';
+import { upgradeHistory, upgradeRecord, upgradeResults } from './upgrade.ts';
 
 const SECOND = 1e9;
 const RUN = { workload: 'kv', reads: [], nodes: ['n1'], leadership: 'elected', recoveryMs: 1, waived: [] };
@@ -101,4 +101,19 @@ it('the record of an earlier release requires only the injected kinds, and shows
   expect(upgradeRecord({ ...record, demandsEveryKind: true }, faults, undefined).nemeses).toEqual(
     record.nemeses,
   );
+});
+
+it('the checks that had fields of their own in results.json are moved to `checks`', () => {
+  const [valid, invalid] = [{ verdict: 'valid' }, { verdict: 'invalid' }];
+  const today = {
+    checks: [
+      { name: 'linearizable', ...valid },
+      { name: 'invariants', ...valid },
+      { name: 'ordered keys', ...invalid },
+    ],
+  };
+  const old = { linearizability: valid, invariants: valid, keys: invalid };
+  expect(upgradeResults(old)).toEqual(today);
+  expect(upgradeResults({ ...old, checks: today.checks.slice(0, 1) })).toEqual(today);
+  expect(upgradeResults(today)).toEqual(today);
 });

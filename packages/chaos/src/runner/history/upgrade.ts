@@ -1,6 +1,7 @@
 // Converts a run that an earlier release stored into the form that the runner writes today, so that no other file
 // needs to know the earlier forms. Every reader of a history passes its events through `upgradeHistory`, and `analyze`
-// passes `experiment.json` through `upgradeRecord`. Both leave a run in today's form as it is.
+// passes `experiment.json` through `upgradeRecord`. `shrink` passes `results.json` through `upgradeResults`. All three
+// leave a run in today's form as it is.
 //
 // One difference cannot be converted. Release 0.1.0 wrote no notes that describe the run, and its histories lack the
 // operations that the rules need. They are judged like any other history without such notes.
@@ -161,6 +162,31 @@ export function upgradeRecord<Stored extends StoredRecord>(
     // Up to 0.5.0, the closing note had no `assumptions`, among which it now lists the outage of an earlier run.
     ...(afterOutage !== undefined &&
       end?.assumptions === undefined && { caveats: [afterOutage, ...caveats] }),
+  };
+}
+
+const verdictOnly = z.object({ verdict: z.string() }).optional();
+const storedResults = z.looseObject({
+  checks: z.array(z.unknown()).optional(),
+  linearizability: verdictOnly,
+  invariants: verdictOnly,
+  keys: verdictOnly,
+});
+
+/**
+ * Up to 0.6.0, three checks had fields of their own in `results.json`. This moves their verdicts to `checks`. Their
+ * violations are not converted, because `analyze` finds them again.
+ */
+export function upgradeResults(stored: unknown): object {
+  const { checks, linearizability, invariants, keys, ...rest } = storedResults.parse(stored);
+  const named = (name: string, check: object | undefined): object[] => (check ? [{ name, ...check }] : []);
+  return {
+    ...rest,
+    checks: [
+      ...(checks ?? named('linearizable', linearizability)),
+      ...named('invariants', invariants),
+      ...named('ordered keys', keys),
+    ],
   };
 }
 

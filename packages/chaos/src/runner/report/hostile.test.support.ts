@@ -28,19 +28,19 @@ export function hostileRun(): ReportInput {
     results: {
       ...results,
       reasons: [attack, attack],
-      linearizability: {
-        ...results.linearizability,
-        model: attack,
-        anomalies: results.linearizability.anomalies.map((anomaly) => ({
-          ...anomaly,
-          key: attack,
-          sentence: attack,
-        })),
-      },
-      invariants: {
-        verdict: 'invalid',
-        violations: [{ invariant: attack, sentence: attack, nodes: [attack], term: 3, time: 5e9 }],
-      },
+      checks: results.checks.map((check) =>
+        check.model === undefined
+          ? {
+              ...check,
+              verdict: 'invalid',
+              violations: [{ sentence: attack, period: { from: 5e9, to: 5e9 } }],
+            }
+          : {
+              ...check,
+              model: attack,
+              violations: check.violations.map((one) => ({ ...one, key: attack, sentence: attack })),
+            },
+      ),
       reigns: results.reigns.map((leaderTerm) => ({ ...leaderTerm, node: attack })),
       faults: {
         ...results.faults,

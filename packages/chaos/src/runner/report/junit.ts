@@ -24,7 +24,7 @@ interface TestCase {
 export function renderJunit(runs: readonly FinishedRun[], error?: string): string {
   const suites = runs.map(({ folder, experiment, results }) => {
     const unknownReasons = { element: 'error', lines: results.reasons } as const;
-    const checks = allChecks(experiment, results);
+    const checks = allChecks(results);
     const cases: TestCase[] = [
       ...checks.map((check) => caseOf(check, results.crashes)),
       { name: 'conclusive', ...(results.verdict === 'unknown' ? { problem: unknownReasons } : {}) },

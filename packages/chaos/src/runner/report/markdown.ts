@@ -31,7 +31,7 @@ export function renderMarkdown(runs: readonly FinishedRun[], error?: string): st
 }
 
 function details({ folder, experiment, results }: FinishedRun): string[] {
-  const all = allChecks(experiment, results);
+  const all = allChecks(results);
   const checks = all.map((check) => [code(check.name), check.verdict, code(describeCounts(check))]);
   const { firstViolationSeconds: first, waived = [], crashes = [], exits = [] } = results;
   const quotes = crashes.slice(0, 1).map(quoteCrash);

@@ -77,7 +77,7 @@ export function reportData(input: ReportInput): ReportData {
   const { experiment, results, overview, describe } = input;
   const paired = pairHistory(input.history);
   const { operations, notes, unplaced } = paired;
-  const checks = allChecks(experiment, results);
+  const checks = allChecks(results);
   const told = tellViolation(checks, results, paired, overview === undefined);
   const duration = lastMoment(input);
   const logExcerpts = excerptLogs(input.logFiles ?? [], told, duration);

@@ -72,7 +72,7 @@ function toEvent({ operation: { invoke, completion }, isEvidence, remark }: Told
 function momentsOf(
   { name }: CheckReport,
   { period, sentence }: CheckerViolation,
-  { crashes = [], invariants }: Results,
+  { crashes = [] }: Results,
   notes: Notes,
 ): StoryEvent[] {
   const moment = (kind: StoryEvent['kind'], time: number | undefined, text = ''): StoryEvent[] =>
@@ -87,8 +87,6 @@ function momentsOf(
       return moment('finding', note('stall')?.time, note('stall')?.description);
     case 'protocol':
       return moment('finding', note('protocol')?.time, note('protocol')?.description);
-    case 'invariants':
-      return moment('finding', invariants.violations[0]?.time, invariants.violations[0]?.sentence);
     default:
       return moment('finding', period?.to, sentence);
   }

@@ -207,24 +207,27 @@ function judge(
             `A read of ${key} returned a value that had been overwritten before the read began.`,
             'No invariant of Raft was seen broken in the nodes’ logs.',
           ],
-    linearizability: {
-      verdict,
-      model: 'kv',
-      operations: operations.length,
-      anomalies:
-        stale === undefined
-          ? []
-          : [
-              {
-                key,
-                sentence: `get ${key} returned ${value(stale[0]!)}, but put ${key} = ${value(stale[1]!)} had overwritten it and finished before the get began.`,
-                operations: stale,
-                minimal: true,
-              },
-            ],
-      milliseconds: 143,
-    },
-    invariants: { verdict: 'valid', violations: [] },
+    checks: [
+      {
+        name: 'linearizable',
+        verdict,
+        model: 'kv',
+        counts: { operations: operations.length },
+        violations:
+          stale === undefined
+            ? []
+            : [
+                {
+                  key,
+                  sentence: `get ${key} returned ${value(stale[0]!)}, but put ${key} = ${value(stale[1]!)} had overwritten it and finished before the get began.`,
+                  operations: stale,
+                  minimal: true,
+                },
+              ],
+        milliseconds: 143,
+      },
+      { name: 'invariants', verdict: 'valid', violations: [] },
+    ],
     operations: { ...total, byFunction },
     elections: reigns.length,
     terms: reigns.at(-1)!.term,

@@ -199,6 +199,14 @@ it.each([true, false])(
   },
 );
 
+it('the clock is not blamed for a start that also fails without it', async () => {
+  const caveats = [{ text: 'n1 did not start with libfaketime', doubts: 'nothing', without: 'clock' }];
+  const restarted = (server: Server): Server => Object.assign(server, { caveats });
+  expect((await run(HEALTHY, {}, restarted)).results.reasons).toEqual([expect.stringContaining("['clock']")]);
+  const { results } = await run(HEALTHY, {}, (server) => failingToStart(EXDEV)(restarted(server)));
+  expect(results.reasons.join()).not.toContain('clock');
+});
+
 it.each([[[]], [[`warning: ${EXDEV}; copying instead`]], [[EXDEV, '    at a.js:1:1']]])(
   'a start that fails on a port in use is reported as that, after the log %j',
   async (before) => {

@@ -96,7 +96,7 @@ describe('a run of a custom workload', () => {
       verdict: 'invalid',
       reasons: ['silence: It answered. Seen on n1 after: slow at 0 ms.'],
     });
-    expect(results.checks?.map(({ verdict }) => verdict)).toEqual(['invalid', 'valid']);
+    expect(results.checks.map(({ verdict }) => verdict)).toEqual(['invalid', 'valid']);
     expect(results.faults.windows[0]?.to).not.toBeNull();
     expect(results.firstViolationSeconds).toBeGreaterThan(0);
     expect(results.memory?.peakRssBytes).toBeGreaterThan(0);

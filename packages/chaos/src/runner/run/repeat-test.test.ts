@@ -27,8 +27,6 @@ function finished(seed: number, verdict: Verdict = 'valid'): Promise<FinishedRun
     verdict,
     reasons: verdict === 'valid' ? [] : [TEXT],
     checks: [{ name: 'a|b', verdict: verdict === 'invalid' ? verdict : 'valid', violations }],
-    linearizability: { operations: 0 },
-    invariants: { verdict: 'unknown' },
     operations: { ok: 1, fail: 0, info: 0 },
     faults: { installed: 1 },
   } as unknown as Results;

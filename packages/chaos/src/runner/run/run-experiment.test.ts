@@ -142,8 +142,7 @@ describe('runExperiment', () => {
     const again = await analyzeRun(new RunFolder(folder.path));
     const timeless = (found: typeof results) => ({
       ...found,
-      checks: found.checks?.map((check) => ({ ...check, milliseconds: 0 })),
-      linearizability: { ...found.linearizability, milliseconds: 0 },
+      checks: found.checks.map((check) => ({ ...check, milliseconds: 0 })),
     });
     expect(timeless(again.results)).toEqual(timeless(results));
   });
@@ -152,8 +151,8 @@ describe('runExperiment', () => {
     const makeClient = () => new FakeClient(cluster, true);
     const { results } = await runExperiment(experiment({ makeClient }), { store });
     expect(results.verdict).toBe('invalid');
-    const [anomaly] = results.linearizability.anomalies;
-    expect(anomaly?.operations.length).toBeGreaterThan(1);
+    const anomaly = results.checks[0]?.violations[0];
+    expect(anomaly?.operations?.length).toBeGreaterThan(1);
     expect(anomaly?.sentence).toMatch(/read/);
   });
 
@@ -172,8 +171,8 @@ describe('runExperiment', () => {
     };
     const { results } = await run(experiment({ nemesis: forgetful }), { store });
     expect(results.verdict).toBe('invalid');
-    expect(results.invariants.violations).toMatchObject([
-      { invariant: 'votes are remembered', nodes: ['n3'] },
+    expect(results.checks.find(({ name }) => name === 'invariants')?.violations).toMatchObject([
+      { sentence: expect.stringMatching(/\(votes are remembered\): n3 /) as string },
     ]);
   });
 

@@ -306,7 +306,9 @@ export class Run {
 
   #noteAids(): void {
     const [environment, hasDefaultFaults] = [this.#environment, this.#parts.policy.adaptsToSystem];
-    this.assumptions.push(...environmentAssumptions(environment, hasDefaultFaults));
+    // A node that the environment has started again without an aid shows nothing about the aid if it failed again.
+    if (this.#startFailure === undefined && this.#neverUp.size === 0)
+      this.assumptions.push(...environmentAssumptions(environment, hasDefaultFaults));
     const question = this.#aidErrors.find({
       environment,
       view: this.#check.view,

@@ -122,7 +122,7 @@ describe.concurrent('a program for Maelstrom', { timeout: 90_000 }, () => {
 
   it('is not linearizable if it reports a written key as missing', async () => {
     const { results } = await run('lin-kv', 'refuses');
-    expect(results.linearizability.verdict).toBe('invalid');
+    expect(results.checks.find(({ model }) => model !== undefined)?.verdict).toBe('invalid');
     expect(results.remarks?.join()).not.toContain('waive');
     expect((await run('lin-kv', 'refuses', { waive: ['integrity'] })).results.reasons).toEqual([]);
   });

@@ -25,17 +25,17 @@
 // - `locate-violations.ts` dates a violation and names the faults that may have caused it, sorted by `harshness.ts`.
 // - `survival.ts` says how the system fared under each class of fault, and `timeline.ts` counts elections and
 //   recoveries. `rules/stricter-rules.ts` explains where Maelstrom would judge differently.
-// - `results.ts` defines `results.json`, and `all-checks.ts` converts its older fields to reports.
+// - `results.ts` defines `results.json`.
 // - `check-run.ts` is the entry point for a history that a program passes to `checkRun`.
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { describeAssumption, type Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
-import { SERVICE_RULES, toLinearizability } from './all-checks.ts';
+import { SERVICE_RULES } from './all-checks.ts';
 import { describeViolation } from './describe-findings.ts';
 import { assumptionOfClocks, findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
-import { judgeInvariants, NO_LOG_FINDINGS } from './invariants.ts';
+import { NO_LOG_FINDINGS } from './invariants.ts';
 import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { assumptionOfTolerance, remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
@@ -80,7 +80,6 @@ export function concludeRun(findings: RunFindings): Results {
   const further = findings.runCheckers.map((checker) => checker({ history, view }));
   const facts = {
     operations: view.operations(),
-    invariants: judgeInvariants(NO_LOG_FINDINGS),
     ...countElections(NO_LOG_FINDINGS, reigns),
     reigns,
     faults: summarizeFaults(view),
@@ -155,7 +154,7 @@ export function concludeRun(findings: RunFindings): Results {
     }),
     ...(view.end?.messages && { messages: { ...view.end.messages, operations: view.invocations } }),
     ...(view.application && { application: view.application }),
-    checks,
+    checks: [...checks, ...further.flatMap((one) => one.reports)],
     ...(run && {
       rules,
       waived: run.waived,
@@ -163,7 +162,6 @@ export function concludeRun(findings: RunFindings): Results {
       exits: findCrashes(view, 'exit'),
       exposure: describeExposure(view, run, rules),
     }),
-    linearizability: toLinearizability(checks.find(({ model }) => model !== undefined) ?? NO_MODEL),
     ...facts,
     recoveries: listRecoveries(view, endedEarly),
     clocks,
@@ -223,8 +221,6 @@ function isTruncated({ run, end, events, phases }: RunView, endedEarly: boolean)
   // Without notes on its run, a history is complete if it reaches the phase `last look` or the run ended early.
   return phases.has('set-up') && !phases.has('last look') && !endedEarly;
 }
-
-const NO_MODEL = { model: 'none', verdict: 'valid', violations: [] } as const;
 
 function isInvalid({ verdict }: CheckReport): boolean {
   return verdict === 'invalid';

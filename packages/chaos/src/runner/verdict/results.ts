@@ -6,7 +6,6 @@ import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
 import type { Counts, LeaderTerm } from '../view/run-view.ts';
-import type { KeysResults } from './keys-results.ts';
 
 export type { Counts, FinalState, LeaderTerm };
 
@@ -106,8 +105,11 @@ export interface Results {
   readonly remarks?: readonly string[];
   /** How the system fared under each class of fault that took effect. */
   readonly survival?: readonly Survival[];
-  /** The results of the workload's checkers. */
-  readonly checks?: readonly CheckReport[];
+  /**
+   * The results of the workload's checkers. A run of Seaworthy also has the checks `invariants` and `ordered keys`, which
+   * come last.
+   */
+  readonly checks: readonly CheckReport[];
   /**
    * The results of the rules that apply to every workload. This field and the next three are missing if the history does not
    * describe its run.
@@ -131,20 +133,6 @@ export interface Results {
   /** The ids of the faults that the sentence of the first violation names. */
   readonly faultsBeforeViolation?: readonly string[];
   readonly memory?: MemoryUse;
-  /**
-   * The first of `checks` that has a model. If no check has a model, the model is `none`, and there are no operations.
-   */
-  readonly linearizability: {
-    readonly verdict: Verdict;
-    readonly model: string;
-    readonly operations: number;
-    readonly anomalies: readonly Anomaly[];
-    readonly reason?: string;
-    readonly milliseconds: number;
-  };
-  /** The results of transactions, watches, leases and locks; missing if the run had none. */
-  readonly keys?: KeysResults;
-  readonly invariants: { readonly verdict: Verdict; readonly violations: readonly InvariantViolation[] };
   readonly operations: Counts & { readonly byFunction: Readonly<Record<string, Counts>> };
   readonly elections: number;
   readonly terms: number;

@@ -1,9 +1,7 @@
 // The checkers that need more than a single pass over the events, because they read the whole history or the nodes'
-// logs. Their reports count towards the verdict like any other reports. Each checker also fills its own fields in
-// `results.json`.
+// logs. Their reports count towards the verdict like any other reports.
 import type { HistoryEvent } from '../history/event.ts';
 import type { FinalState } from '../history/run-notes.ts';
-import { invariantChecks } from './all-checks.ts';
 import type { RunView } from '../view/run-view.ts';
 import { judgeInvariants, NO_LOG_FINDINGS, type LogFindings } from './invariants.ts';
 import type { CheckReport, Results } from './results.ts';
@@ -11,7 +9,8 @@ import { countElections } from './timeline.ts';
 
 export type RunChecker = (run: { readonly history: Iterable<HistoryEvent>; readonly view: RunView }) => {
   readonly reports: readonly CheckReport[];
-  readonly fields: Partial<Results>;
+  /** Set by a checker that has seen the elections in the nodes' logs. */
+  readonly fields?: Pick<Results, 'elections' | 'terms'>;
 };
 
 export interface NodeFindings {
@@ -29,7 +28,10 @@ export function invariantsChecker({
   ending,
 }: NodeFindings): RunChecker {
   return ({ view }) => {
-    const fields = { invariants: judgeInvariants(logs, ending), ...countElections(logs, view.leaderTerms) };
-    return { reports: invariantChecks(fields, hasRaftLogs), fields };
+    const report = judgeInvariants(logs, ending);
+    return {
+      reports: hasRaftLogs || report.verdict === 'invalid' ? [report] : [],
+      fields: countElections(logs, view.leaderTerms),
+    };
   };
 }

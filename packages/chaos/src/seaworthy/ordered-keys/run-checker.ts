@@ -1,20 +1,19 @@
 import { hasEffect } from '../../runner/history/fault-record.ts';
-import { keysChecks } from '../../runner/verdict/keys-results.ts';
 import type { RunChecker } from '../../runner/verdict/store-checkers.ts';
 import type { RunView } from '../../runner/view/run-view.ts';
 import { checkKeysIn } from './checker/check-keys.ts';
+import { reportOnKeys } from './checker/keys-results.ts';
 import type { Clocks } from './checker/leases.ts';
 
 /** Checks the operations on ordered keys of a run, if it has any. */
 export const orderedKeysChecker: RunChecker = ({ history, view }) => {
   // Return early if all events belong to the main workload. A long history would otherwise be read from its files for
   // nothing.
-  if (view.events.all === view.events.main) return { reports: [], fields: {} };
+  if (view.events.all === view.events.main) return { reports: [] };
   // By default, servers compact revisions older than five minutes.
   const mayHaveCompacted = view.last.time > 240e9;
   const keys = checkKeysIn(history, { clocks: clocksIn(view), mayHaveCompacted });
-  const fields = keys === null ? {} : { keys };
-  return { reports: keysChecks(keys ?? undefined), fields };
+  return { reports: keys === null ? [] : [reportOnKeys(keys)] };
 };
 
 /** A fault is recorded only once its effect is observed, so it may have begun this much earlier. */

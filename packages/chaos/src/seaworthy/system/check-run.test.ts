@@ -114,9 +114,8 @@ describe('checkRun', () => {
     );
     const results = run(stale);
     expect(results.verdict).toBe('invalid');
-    expect(results.linearizability.anomalies).toHaveLength(1);
-    expect(results.linearizability.anomalies[0]).toMatchObject({ key: 'k', minimal: true });
-    expect(results.linearizability.anomalies[0]?.operations).toContain(4);
+    expect(results.checks[0]?.violations).toMatchObject([{ key: 'k', minimal: true }]);
+    expect(results.checks[0]?.violations[0]?.operations).toContain(4);
     expect(results.reasons[0]).toMatch(/not linearizable: process 2's read .* returned "a"/);
   });
 

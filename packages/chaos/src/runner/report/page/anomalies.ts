@@ -1,4 +1,3 @@
-import type { InvariantViolation } from '../../verdict/results.ts';
 import { drawAnomaly } from './anomaly-picture.ts';
 import type { Context } from './context.ts';
 import { button, disclosure, h, listOthers, section } from '@seaworthy/porcupine/page';
@@ -16,15 +15,8 @@ const mostOperations = 40;
 /** The section of anomalies and violations, shown first; undefined if there are none. */
 export function makeViolations(context: Context, timeline: Timeline): HTMLElement | undefined {
   const anomalies = withoutRepeats(context.model);
-  const { violations } = context.model.data.results.invariants;
-  if (anomalies.length + violations.length === 0) return undefined;
-  return section(
-    'violations',
-    anomalies.length > 0 ? 'Anomalies' : 'Violations',
-    undefined,
-    ...makeAnomalies(context, timeline, anomalies, false),
-    ...violations.map((violation) => makeViolation(timeline, violation)),
-  );
+  if (anomalies.length === 0) return undefined;
+  return section('violations', 'Anomalies', undefined, ...makeAnomalies(context, timeline, anomalies, false));
 }
 
 /** Omits the anomalies that only repeat the story, the section on crashes, or an anomaly of an earlier check. */
@@ -90,6 +82,7 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
   };
   const from = Math.min(...shown.map((number) => model.start[number]!));
   const to = Math.max(...shown.map((number) => model.end[number]!));
+  const span = shown.length > 0 ? { from, to } : anomaly.period;
   return h(
     'article',
     { class: 'violation' },
@@ -124,8 +117,8 @@ function makeAnomaly(context: Context, timeline: Timeline, anomaly: Anomaly): HT
         );
       }),
     ),
-    shown.length > 0 &&
-      button('Show in the timeline', () => timeline.showOperations(shown, spanOfViolation({ from, to }))),
+    span !== undefined &&
+      button('Show in the timeline', () => timeline.showOperations(shown, spanOfViolation(span))),
   );
 }
 
@@ -143,28 +136,4 @@ function hintOf({ key, check, minimal, operations }: Anomaly, present: number): 
   // every operation in the set is needed.
   const rest = minimal === true ? '' : ' There may be a smaller set.';
   return `${onKey}These ${these} are ${whichever} The other operations are not shown, and may have written values that these operations read.${rest}${absent}`;
-}
-
-function makeViolation(timeline: Timeline, violation: InvariantViolation): HTMLElement {
-  const { time, term } = violation;
-  const where = [
-    violation.nodes.join(', '),
-    term === undefined ? '' : `term ${term}`,
-    time === undefined ? '' : `at ${format.moment(time)}`,
-  ].filter((part) => part !== '');
-  return h(
-    'article',
-    { class: 'violation' },
-    h(
-      'p',
-      { class: 'sentence' },
-      h('strong', {}, `${violation.invariant}: `),
-      format.visible(violation.sentence),
-    ),
-    h('p', { class: 'hint' }, where.join(', ')),
-    time !== undefined &&
-      button('Show in the timeline', () =>
-        timeline.showOperations([], spanOfViolation({ from: time, to: time })),
-      ),
-  );
 }

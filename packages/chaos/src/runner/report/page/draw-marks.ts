@@ -1,3 +1,4 @@
+import { INVARIANTS } from '../../verdict/all-checks.ts';
 import { fade, toX } from '@seaworthy/porcupine/page';
 import type { Frame } from './frame.ts';
 import type { Lanes } from './lanes.ts';
@@ -17,11 +18,13 @@ export interface ViolationMark {
   readonly operations: readonly number[];
 }
 
-/** Anomalies first, then broken invariants whose time is known, then crashes and stalls. */
+/** Anomalies first, then crashes and stalls. A broken invariant has no operations, but may have a time. */
 export function violationMarksOf(model: Model): readonly ViolationMark[] {
-  const { invariants } = model.data.results;
   const anomalies = anomaliesOf(model).map((anomaly): ViolationMark | undefined => {
     const operations = coreOf(model, anomaly);
+    const { check, sentence, period } = anomaly;
+    if (check.name === INVARIANTS && period !== undefined)
+      return { label: 'invariant', sentence, ...period, at: period.to, operations };
     if (operations.length === 0) return undefined;
     return {
       label: anomaly.name ?? (anomaly.check.model === undefined ? anomaly.check.name : 'anomaly'),
@@ -34,18 +37,6 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
       operations,
     };
   });
-  const broken = invariants.violations.map((violation): ViolationMark | undefined =>
-    violation.time === undefined
-      ? undefined
-      : {
-          label: violation.invariant,
-          sentence: violation.sentence,
-          from: violation.time,
-          to: violation.time,
-          at: violation.time,
-          operations: [],
-        },
-  );
   const crashes = (model.data.results.crashes ?? []).map(({ description, time }): ViolationMark => ({
     label: 'crash',
     sentence: description,
@@ -64,7 +55,7 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
       at,
       operations: [],
     }));
-  return [...anomalies, ...broken, ...crashes, ...stalls].filter((alarm) => alarm !== undefined);
+  return [...anomalies, ...crashes, ...stalls].filter((alarm) => alarm !== undefined);
 }
 
 /** A faint band through all lanes for each violation. */

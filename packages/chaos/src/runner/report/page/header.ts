@@ -52,19 +52,16 @@ export function makeRunSection(model: Model): HTMLElement {
 
 /** Whether this reason repeats an anomaly or a violation, which are shown in their own section further down. */
 function isShownBelow(line: string, model: Model): boolean {
-  const findings = [
-    ...model.data.checks.flatMap(({ violations }) => violations),
-    ...model.data.results.invariants.violations,
-  ];
+  const findings = model.data.checks.flatMap(({ violations }) => violations);
   return findings.some(({ sentence }) => sentence !== '' && line.includes(sentence));
 }
 
 function plainReason({ data: { results } }: Model): string {
-  const { verdict, linearizability, faults, waived = [] } = results;
+  const { verdict, faults, waived = [] } = results;
   const { ok, fail, info } = results.operations;
   const operations = format.plural(ok + fail + info, 'operation');
   if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
-  if (verdict === 'unknown') return linearizability.reason ?? 'The run is inconclusive.';
+  if (verdict === 'unknown') return 'The run is inconclusive.';
   const waives = waived.length === 0 ? '' : ` The test waives ${waived.join(', ')}.`;
   return `All ${operations} passed their checks under ${format.plural(faults.installed, 'fault')}.${waives}`;
 }

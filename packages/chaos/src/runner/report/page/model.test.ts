@@ -13,7 +13,7 @@ const model = makeModel(reportData(input));
 
 describe('model', () => {
   it('finds operations by their history index, and ignores unknown indexes', () => {
-    const { operations } = input.results.linearizability.anomalies[0]!;
+    const { operations = [] } = input.results.checks[0]!.violations[0]!;
     const numbers = operationsByIndex(model, [...operations, 1e9]);
     expect(numbers.map((number) => operationAt(model, number).index)).toEqual(operations);
   });

@@ -1,5 +1,4 @@
 import { lowerBound } from '@seaworthy/porcupine/page';
-import { INVARIANTS } from '../../verdict/all-checks.ts';
 import type { CheckReport, ClockSample } from '../../verdict/results.ts';
 import type { CheckerViolation } from '../../checkers/checker.ts';
 import type { FaultStep } from '../../history/event.ts';
@@ -178,7 +177,7 @@ export function allowedOf({ data }: Model): Anomaly[] {
 }
 
 export function anomaliesOf({ data }: Model): Anomaly[] {
-  return data.checks
-    .filter(({ name, milliseconds }) => name !== INVARIANTS || milliseconds !== undefined)
-    .flatMap((check) => check.violations.map((one) => ({ ...one, operations: one.operations ?? [], check })));
+  return data.checks.flatMap((check) =>
+    check.violations.map((one) => ({ ...one, operations: one.operations ?? [], check })),
+  );
 }

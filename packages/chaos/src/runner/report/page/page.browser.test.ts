@@ -92,7 +92,7 @@ describe.skipIf(!found)(
     it('opens an invalid run at the anomaly, and links from the list of anomalies to the timeline', async () => {
       const input = synthesize({ seconds: 75, operations: 8000, processes: 10, stale: true });
       await open(input);
-      const [anomaly] = input.results.linearizability.anomalies;
+      const [anomaly] = input.results.checks[0]!.violations;
       expect(await page.locator('#violations .sentence').textContent()).toBe(anomaly!.sentence);
       expect(await page.locator('.interval-picture .operation').count()).toBe(3);
       expect(await page.locator('#violations .hint').first().textContent()).toContain(

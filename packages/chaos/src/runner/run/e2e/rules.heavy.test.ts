@@ -292,7 +292,7 @@ describe('the rule durability', () => {
     const client = clientOf((_, operation) => store.apply(operation));
     const { results } = await runInMemory({ workload: set(), client, nemesis, waive: ['durability'] });
     expect(results.verdict).toBe('valid');
-    expect(results.checks?.[0]?.counts?.['lost']).toBeGreaterThan(50);
+    expect(results.checks[0]?.counts?.['lost']).toBeGreaterThan(50);
   });
 });
 

@@ -8,7 +8,7 @@ import { INSTALL_LIBFAKETIME } from '../../environment/controls/clock/faketime.t
 import { hasEffect } from '../../history/fault-record.ts';
 import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
-import { describeCounts, hasWrongAnswer, workloadChecks } from '../../verdict/all-checks.ts';
+import { describeCounts, hasWrongAnswer, INVARIANTS } from '../../verdict/all-checks.ts';
 import { assumedIn, describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
 import { describeFigures } from '../../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../../verdict/results.ts';
@@ -39,7 +39,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...describeFigures(results).flatMap(([label, text]) => labelled(label, [text])),
     ...labelled('Checked', checked(results)),
-    ...workloadChecks(results).flatMap((check) => isolation(check, results)),
+    ...results.checks.flatMap((check) => isolation(check, results)),
     ...firstViolation(experiment, results),
     ...leaders(experiment, results),
     `Faults:     ${faults.installed} installed${kinds(faults.windows, 'installed')}, ${faults.skipped} skipped, ${faults.indeterminate} indeterminate${kinds(faults.windows, 'indeterminate')}`,
@@ -108,7 +108,7 @@ function labelled(label: string, lines: readonly string[]): string[] {
 
 /** Only the first cycle is shown with its edges. */
 function reasons(results: Results): string[] {
-  const findings = explainReasons(fewReasons(results), workloadChecks(results));
+  const findings = explainReasons(fewReasons(results), results.checks);
   const explained = findings.find(({ details }) => details.length > 0);
   return findings.flatMap((finding) => [
     `  - ${finding.line}`,
@@ -170,15 +170,9 @@ function exits({ exits: all = [] }: Results): string[] {
 }
 
 function checked(results: Results): string[] {
-  const { keys, rules = [] } = results;
-  const checks = workloadChecks(results);
-  const lines = checks.map((check) => describeCheck(check, keys === undefined));
-  if (keys !== undefined) {
-    const wrong = [...new Set(keys.violations.map(({ check }) => check))].join(', ');
-    lines.push(
-      `${keys.operations} transactions, watches, leases and locks: ${keys.verdict}${wrong && ` (${wrong})`}`,
-    );
-  }
+  const { checks, rules = [] } = results;
+  // The line on elections has the verdict of the invariants.
+  const lines = checks.filter(({ name }) => name !== INVARIANTS).map(describeCheck);
   const byVerdict = (['invalid', 'unknown', 'valid'] as const).flatMap((verdict) => {
     const names = rules.filter((rule) => rule.verdict === verdict).map(nameOfRule);
     return names.length === 0 ? [] : [`${names.join(', ')}: ${verdict}`];
@@ -190,13 +184,13 @@ function nameOfRule(rule: CheckReport): string {
   return rule.name === 'durability' ? `durability (${describeCounts(rule)})` : rule.name;
 }
 
-function describeCheck(check: CheckReport, hasFigures: boolean): string {
-  const { name, model, verdict, counts, milliseconds = 0 } = check;
-  const took = formatDuration(milliseconds);
+function describeCheck(check: CheckReport): string {
+  const { name, model, verdict, counts, milliseconds } = check;
+  const took = milliseconds === undefined ? '' : ` in ${formatDuration(milliseconds)}`;
   if (model !== undefined)
-    return `${counts?.['operations'] ?? 0} operations against the model "${model}" in ${took}: ${verdict}`;
-  const figures = hasFigures ? describeCounts(check) : '';
-  return `${name}${figures === '' ? '' : ` (${figures})`} in ${took}: ${verdict}`;
+    return `${counts?.['operations'] ?? 0} operations against the model "${model}"${took}: ${verdict}`;
+  const figures = describeCounts(check);
+  return `${name}${figures === '' ? '' : ` (${figures})`}${took}: ${verdict}`;
 }
 
 function firstViolation(
@@ -217,9 +211,10 @@ function firstViolation(
 }
 
 function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results): string[] {
-  const { elections, terms, invariants, reigns: leaderTerms } = results;
+  const { elections, terms, checks, reigns: leaderTerms } = results;
+  const invariants = checks.findLast(({ name }) => name === INVARIANTS)?.verdict ?? 'unknown';
   if (hasRaftLogs !== false)
-    return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants.verdict}`];
+    return [`Elections:  ${elections}, the last in term ${terms}; invariants of Raft: ${invariants}`];
   const isGuess = leaderTerms.some((term) => term.isGuess);
   if ((hasLeader === false && !isGuess) || leaderTerms.length === 0) return [];
   const names = listLeaders(leaderTerms);
@@ -232,7 +227,7 @@ function survival(results: Results): string[] {
   const { survival: classes = [] } = results;
   const hasPassed =
     !hasWrongAnswer(results) &&
-    workloadChecks(results).every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
+    results.checks.every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
   const width = Math.max(...classes.map(({ name }) => name.length));
   const lines = classes.map(({ name, data, ok, operations }) => {
     const share =

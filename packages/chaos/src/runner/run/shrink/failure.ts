@@ -7,6 +7,7 @@ import { z } from 'zod';
 
 import { ChaosError, messageOf } from '../../../errors.ts';
 import { findError } from '../../environment/process/exits/find-error.ts';
+import { upgradeResults } from '../../history/upgrade.ts';
 import type { FaultPlan, ScheduledFault } from '../../nemesis/interface/fault-plan.ts';
 import type { Target } from '../../nemesis/interface/fault.ts';
 import { readFaultPlan } from '../storing/read-fault-plan.ts';
@@ -20,8 +21,6 @@ const resultsSchema = report.extend({
   checks: z.array(named).default([]),
   rules: z.array(named).default([]),
   crashes: z.array(z.object({ isAtStart: z.boolean(), log: z.array(z.string()) })).default([]),
-  keys: report.optional(),
-  invariants: report.optional(),
   firstViolationSeconds: z.number().optional(),
   faultsBeforeViolation: z.array(z.string()).default([]),
   reigns: z.array(z.object({ node: z.string(), from: z.number() })).default([]),
@@ -73,7 +72,7 @@ export async function readFailedRun(
 ): Promise<{ readonly plan: FaultPlan; readonly failure: Failure }> {
   let results: Results;
   try {
-    results = resultsSchema.parse(JSON.parse(await readFile(folder.file('results'), 'utf8')));
+    results = resultsSchema.parse(upgradeResults(JSON.parse(await readFile(folder.file('results'), 'utf8'))));
   } catch (cause) {
     const latest = join(folder.path, 'latest');
     const why = existsSync(latest) ? `name one of its runs, such as ${latest}` : messageOf(cause);
@@ -96,8 +95,8 @@ export async function readFailedRun(
 /** `faults` lists the faults of the run's plan, each only once. */
 export function toFailure(given: object, faults: FaultPlan['faults']): Failure {
   const results = resultsSchema.parse(given);
-  const { checks, rules, keys, invariants, firstViolationSeconds: seconds } = results;
-  const reports = [...checks, ...rules, { name: 'keys', ...keys }, { name: 'invariants', ...invariants }];
+  const { checks, rules, firstViolationSeconds: seconds } = results;
+  const reports = [...checks, ...rules];
   const windows =
     results.faults?.windows.filter(({ status }) => status !== 'skipped') ??
     faults.map(({ id }): Window => ({ id, status: 'installed', nodes: [], from: 0, to: null }));

@@ -85,7 +85,7 @@ export async function analyzeFolder(
 ): Promise<{ experiment: ExperimentRecord; results: Results }> {
   const { records, results: found } = await checkFolder(folder, options, checks);
   if (records.check.view.run === undefined && options.workload === undefined)
-    await refuseOtherCheckers(folder.file('results'), found.checks ?? []);
+    await refuseOtherCheckers(folder.file('results'), found.checks);
   // Do not overwrite the stored results of a truncated history. They may be all that is left of the missing events.
   const isStored = !hasReason(found.causes, 'truncated');
   if (isStored) await keepOtherResults(folder, found.verdict);

@@ -117,7 +117,7 @@ export async function concludeAndStore(
 export async function storeResults(folder: RunFolder, records: RunRecords, results: Results): Promise<void> {
   const { experiment, workload, check, history } = records;
   await folder.writeJson('results', results);
-  const checks = allChecks(experiment, results);
+  const checks = allChecks(results);
   const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
   const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.view.last }, drawn);
   const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];

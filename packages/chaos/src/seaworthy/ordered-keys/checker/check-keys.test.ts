@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 
 import type { OperationEvent } from '../../../runner/history/event.ts';
 import type { Item, KeysAnswer, KeysRequest } from '../../../runner/history/keys.ts';
-import type { KeysResults } from '../../../runner/verdict/keys-results.ts';
+import type { KeysResults } from './keys-results.ts';
 import { checkKeys } from './check-keys.ts';
 import { useServer } from './one-server.test.support.ts';
 

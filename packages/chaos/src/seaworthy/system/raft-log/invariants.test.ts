@@ -1,7 +1,17 @@
 import { describe, expect, it } from 'vitest';
 
-import { checkInvariants } from './invariants.ts';
-import { parseNodeLog } from './node-log.ts';
+import { judgeInvariants } from '../../../runner/verdict/invariants.ts';
+import type { InvariantViolation, Verdict } from '../../../runner/verdict/results.ts';
+import { findInLogs } from './invariants.ts';
+import { parseNodeLog, type NodeLog } from './node-log.ts';
+
+function checkInvariants(logs: readonly NodeLog[]): {
+  verdict: Verdict;
+  violations: readonly InvariantViolation[];
+} {
+  const findings = findInLogs(logs);
+  return { verdict: judgeInvariants(findings).verdict, violations: findings.violations };
+}
 
 const started = (term: number, votedFor: string | null) => ({
   type: 'started',
@@ -191,17 +201,17 @@ describe('checkInvariants, when nodes join and leave', () => {
   });
 
   it('finds nodes that have the same applied index but different states', () => {
-    const logs = [log('n1', started(0, null))];
+    const findings = findInLogs([log('n1', started(0, null))]);
     const states = [
       { node: 'n1', member: 'n1', applied: 9, hash: 'a' },
       { node: 'n2', member: LATE, applied: 9, hash: 'a' },
       { node: 'n3', member: 'n3', applied: 8, hash: 'b' },
     ];
-    expect(checkInvariants(logs, { states, missing: [] }).verdict).toBe('valid');
+    expect(judgeInvariants(findings, { states, missing: [] }).verdict).toBe('valid');
     const differs = { node: 'n4', member: 'n4', applied: 9, hash: 'c' };
-    expect(checkInvariants(logs, { states: [...states, differs], missing: [] }).violations).toMatchObject([
-      { invariant: 'equal state', nodes: ['n1', 'n4'] },
-    ]);
+    expect(judgeInvariants(findings, { states: [...states, differs], missing: [] }).violations).toMatchObject(
+      [{ sentence: expect.stringContaining('(equal state): n1 and n4 ') as string }],
+    );
   });
 });
 

@@ -1,17 +1,9 @@
 // Seaworthy's check of its nodes' logs. Each server logs its Raft events as JSON lines. After a run they are checked
 // against Raft's invariants about terms, votes, leaders and members, and the findings go to the general runner.
-import { judgeInvariants, type CheckLogs, type LogFindings } from '../../../runner/verdict/invariants.ts';
-import type { FinalState, InvariantViolation, Results } from '../../../runner/verdict/results.ts';
+import type { CheckLogs, LogFindings } from '../../../runner/verdict/invariants.ts';
+import type { InvariantViolation } from '../../../runner/verdict/results.ts';
 import { hasOwnTerm, readNodeLog, type NodeLog, type RaftEvent } from './node-log.ts';
 import { checkTransitions } from './transitions.ts';
-
-/**
- * Checks the nodes' logs against Raft's invariants about terms, votes, leaders and members, and compares
- * their final states. Without a single event the verdict is `unknown`.
- */
-export function checkInvariants(logs: readonly NodeLog[], ending?: FinalState): Results['invariants'] {
-  return judgeInvariants(findInLogs(logs), ending);
-}
 
 export const checkRaftLogs: CheckLogs = async (files) =>
   findInLogs(await Promise.all(files.map(({ node, path }) => readNodeLog(node, path))));

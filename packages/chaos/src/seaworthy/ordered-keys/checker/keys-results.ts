@@ -1,5 +1,4 @@
-// The field `keys` of `results.json`, which the check in `seaworthy/ordered-keys` fills. Reports of stored runs read it too.
-import type { CheckerResult } from '../checkers/checker.ts';
+import type { CheckReport } from '../../../runner/verdict/results.ts';
 
 /** The check that failed, as named in the summary of a run. */
 export type KeysCheck = 'transactions' | 'watches' | 'leases' | 'locks';
@@ -26,21 +25,17 @@ export interface KeysResults {
   readonly violations: readonly KeysViolation[];
 }
 
-/** The check of ordered keys, if the run used any. */
-export function keysChecks(keys: KeysResults | undefined): (CheckerResult & { readonly name: string })[] {
-  if (keys === undefined) return [];
+export function reportOnKeys(keys: KeysResults): CheckReport {
   const { verdict, reason, operations, revisions } = keys;
   const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
     sentence: `wrong ${check}: ${sentence}.`,
     operations: indices,
   }));
-  return [
-    {
-      name: 'ordered keys',
-      verdict,
-      counts: { operations, revisions },
-      ...(reason === undefined ? {} : { reason }),
-      violations,
-    },
-  ];
+  return {
+    name: 'ordered keys',
+    verdict,
+    counts: { operations, revisions },
+    ...(reason === undefined ? {} : { reason }),
+    violations,
+  };
 }
