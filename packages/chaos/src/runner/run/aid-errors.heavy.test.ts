@@ -231,3 +231,8 @@ it('a violation is unknown if a set-up may have ended late, and a run without on
   ]);
   expect((await run(HEALTHY, {}, late)).results.verdict).toBe('valid');
 });
+
+it('a start that fails without an exception is not blamed on an error that the program has survived', async () => {
+  const setUp = failingToStart(EXDEV, '    at a.js:1:1', 'the port is taken, giving up');
+  await expect(run(HEALTHY, {}, setUp)).rejects.toThrow('the port is taken');
+});

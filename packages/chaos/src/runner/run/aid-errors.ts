@@ -146,12 +146,13 @@ function withoutWarnings(log: string): string {
     .join('\n');
 }
 
-/** The error that ended a process, without the errors that the process logged before and survived. */
+/**
+ * The lines of a failed start, without the errors of the disk that the program survived. A start can fail for many other
+ * reasons, so such an error must be marked as fatal, or be the program's last words.
+ */
 function errorIn(lines: readonly string[]): string {
-  const clockErrors = OF_CLOCK.test(lines.join('\n')) ? lines : [];
-  return withoutWarnings(
-    [...withError(lines, 2), ...clockErrors.filter((line) => !isOfDisk(line))].join('\n'),
-  );
+  const context = { log: lines.join('\n'), quotes: undefined, hasOtherCause: true };
+  return lines.filter((line) => !isOfDisk(line) || isFatalLine(line, lines, context)).join('\n');
 }
 
 /** The message of a failed start quotes the log of the node that failed, indented under its first line. */
