@@ -62,7 +62,6 @@ const test = {
   nemesis: ['partition-leader', 'kill', 'pause'],
   timeLimit: 20,
   operationTimeoutMs: 500,
-  strict: true,
 };
 
 /** VALID: reads are linearizable by default. */

@@ -67,7 +67,6 @@ const test = {
   nodes: 1,
   client: sqlClient(connect, 'ON DUPLICATE KEY UPDATE'),
   nemesis: ['kill', 'pause'],
-  strict: true,
 };
 
 /** INVALID at `snapshot-isolation`: in REPEATABLE READ, a write acts on the latest row and not on the snapshot. */

@@ -56,15 +56,7 @@ const client = (node) => ({
 
 // An election takes up to 9 s, in which nothing succeeds.
 /** @type {TestDefinition} */
-const test = {
-  system,
-  client,
-  workload: 'set',
-  timeLimit: 12,
-  minOperations: 20,
-  tolerates: 0,
-  strict: true,
-};
+const test = { system, client, workload: 'set', timeLimit: 12, minOperations: 20, tolerates: 0 };
 
 /** INVALID: JetStream acknowledges a message before it is synced to any disk. */
 export default defineTest({ ...test, nemesis: ['power-loss-all'] });

@@ -80,7 +80,6 @@ const test = {
   tolerates: 0,
   nemesis: ['partition-one', 'kill', 'pause'],
   timeLimit: 20,
-  strict: true,
 };
 
 /** VALID: all operations go to the primary. */

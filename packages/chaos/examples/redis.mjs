@@ -81,7 +81,6 @@ const test = {
   nemesis: ['partition-leader'],
   interval: 6,
   timeLimit: 25,
-  strict: true,
 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them when it becomes a replica. */

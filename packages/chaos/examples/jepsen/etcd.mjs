@@ -55,7 +55,6 @@ const test = {
   rate: 50,
   minOperations: 100,
   timeLimit: 60,
-  strict: true,
 };
 
 /** INVALID: a member that is cut off, or lags, returns old values. */

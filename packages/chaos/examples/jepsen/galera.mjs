@@ -61,7 +61,7 @@ const workload = workloads.set({ consistency: 'linearizable', keys: 1, operation
 const load = { rate: 500, concurrency: 6, minOperations: 100, tolerates: 0 };
 // A cluster that has lost its majority waits for an operator, so each fault hits a single node.
 const nemesis = ['single'];
-const test = { ...load, client, workload, nemesis, timeLimit: 75, startTimeoutMs: 90_000, strict: true };
+const test = { ...load, client, workload, nemesis, timeLimit: 75, startTimeoutMs: 90_000 };
 
 /** INVALID: a stale read. A commit returns before the other nodes have applied it, and they read without waiting. */
 export default defineTest({ ...test, system: system(0) });

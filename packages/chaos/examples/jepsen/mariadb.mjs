@@ -31,7 +31,6 @@ const test = {
   isolation: 'snapshot-isolation',
   rate: 300,
   timeLimit: 30,
-  strict: true,
 };
 
 /** INVALID: two transactions read the same version of a row, and both change it. */

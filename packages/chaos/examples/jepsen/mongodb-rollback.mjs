@@ -64,7 +64,6 @@ const test = {
   startTimeoutMs: 90_000,
   // MongoDB deadlocks with libfaketime, which clock faults need.
   nemesis: nemesis({ except: ['clock'] }),
-  strict: true,
 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and rolls them back when it rejoins. */

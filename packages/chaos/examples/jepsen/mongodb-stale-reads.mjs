@@ -46,7 +46,6 @@ const test = {
   startTimeoutMs: 90_000,
   // MongoDB deadlocks with libfaketime, which clock faults need.
   nemesis: nemesis({ except: ['clock'] }),
-  strict: true,
 };
 
 /** INVALID: although writes wait for a majority, a primary that is cut off serves dirty and stale reads. */

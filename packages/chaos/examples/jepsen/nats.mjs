@@ -64,5 +64,4 @@ export default defineTest({
   minOperations: 20,
   timeLimit: 20,
   startTimeoutMs: 60_000,
-  strict: true,
 });

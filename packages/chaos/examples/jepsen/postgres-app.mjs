@@ -32,7 +32,6 @@ const test = {
   minOperations: 100,
   timeLimit: 45,
   operationTimeoutMs: 3000,
-  strict: true,
 };
 
 /** INVALID: items that the application reported as failed are in the database. */

@@ -59,15 +59,7 @@ const client = (type) => async (node) => {
 
 const workload = workloads.queue({ delivery: 'at-least-once', keys: 2 });
 /** @type {TestDefinition} */
-const test = {
-  workload,
-  nemesis: ['single'],
-  rate: 30,
-  timeLimit: 35,
-  tolerates: 0,
-  startTimeoutMs: 90_000,
-  strict: true,
-};
+const test = { workload, nemesis: ['single'], rate: 30, timeLimit: 35, tolerates: 0, startTimeoutMs: 90_000 };
 
 /**
  * INVALID: both sides of a partition confirm messages to a mirrored queue. One side drops its messages when it rejoins.

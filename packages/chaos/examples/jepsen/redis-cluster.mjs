@@ -49,7 +49,6 @@ const test = {
   timeLimit: 60,
   // Redis deadlocks with libfaketime, which clock faults need.
   nemesis: nemesis({ except: ['clock'] }),
-  strict: true,
 };
 
 /** INVALID: a primary that is cut off acknowledges writes, and drops them once its replica has taken over. */

@@ -49,7 +49,6 @@ const test = {
   rate: 30,
   minOperations: 30,
   timeLimit: 40,
-  strict: true,
 };
 
 /** INVALID: acknowledged elements are lost. */

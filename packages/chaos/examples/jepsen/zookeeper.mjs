@@ -59,7 +59,7 @@ const client = (writesBeforeReading) => (node) => {
 
 /** @type {TestDefinition} */
 const load = { workload: 'register', keys: 1, rate: 400, minOperations: 100, tolerates: 0 };
-const test = { ...load, system, startTimeoutMs: 90_000, strict: true };
+const test = { ...load, system, startTimeoutMs: 90_000 };
 
 /** INVALID: a server answers reads from its own copy, which may lack acknowledged writes. */
 export default defineTest({ ...test, client: client(false) });

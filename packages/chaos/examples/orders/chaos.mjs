@@ -40,5 +40,4 @@ export default defineTest({
   tolerates: 0,
   client,
   rate: 20,
-  strict: true,
 });

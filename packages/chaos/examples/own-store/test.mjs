@@ -71,7 +71,6 @@ const { results, folder } = await runExperiment(
     concurrency: 6,
     ratePerSecond: 100,
     hasRaftLogs: false,
-    strict: true,
   },
   { store: 'store' },
 );

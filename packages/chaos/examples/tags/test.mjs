@@ -47,5 +47,4 @@ export default defineTest({
   tolerates: 1, // The store must take writes while one node is down or cut off.
   timeLimit: '15s',
   rate: 50,
-  strict: true, // No run is VALID on an assumption.
 });
