@@ -58,7 +58,7 @@ async function run(
   setUp?: (server: Server) => void,
 ): Promise<RunOutcome> {
   const server = new Server();
-  server.system = { ...server.system, runtime: 'other' };
+  server.system = { ...server.system, runtime: 'native' };
   setUp?.(server);
   let clusters = 0;
   const outcome = await runInMemory({

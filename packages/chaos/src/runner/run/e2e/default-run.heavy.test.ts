@@ -314,7 +314,9 @@ describe('a system that waits for an operator after an outage', () => {
 
   it.each([false, true])('is valid without those faults (thorough: %s)', async (isThorough) => {
     const mild = nemesis({ except });
-    const { results } = await run(waits, { nemesis: isThorough ? mild.thorough?.() : mild });
+    const { results } = await run(waits, {
+      nemesis: isThorough ? (mild.thorough?.() ?? expect.unreachable()) : mild,
+    });
     expect(results.reasons).toEqual([]);
     expect(results.faults.windows.filter(reachesMajority)).toEqual([]);
   });
