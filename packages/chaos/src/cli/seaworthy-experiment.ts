@@ -80,7 +80,8 @@ export function seaworthyExperiment(settings: RunSettings, seed: number, plan?: 
   return {
     name: settings.name ?? `${name}-${settings.workload ?? 'kv'}`,
     nodes,
-    makeEnvironment: async (given) => {
+    makeEnvironment: async (given, checkOutline) => {
+      checkOutline?.({ name: undefined, system, nodes: nodes.map((id) => ({ id, clientUrl: '' })) });
       const prepared = (await operators?.prepare(given.directory, nodes)) ?? system;
       const options = { ...given, system: prepared, ...definedOf({ diskMegabytes: diskSize }) };
       if (ssh !== undefined) return await createSshEnvironment({ ...options, ssh });

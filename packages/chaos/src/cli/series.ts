@@ -66,8 +66,7 @@ export function ownInstance(
     const extensions = { ...(await extensionsOf(test)), ...hooks };
     if (abandoned !== undefined) return await recoverRun(abandoned, test && workloadOf(test), extensions);
     const plain = await experimentOf(series, seed, plan);
-    const isExample = test !== undefined && settings.system !== undefined;
-    const experiment = ofShrinking ? plain : announced(isExample ? needingFaults(plain) : plain, output);
+    const experiment = ofShrinking ? plain : announced(plain, output);
     const { stopAtFirstViolation } = ofShrinking ?? settings;
     const options = {
       store: resolve(settings.store ?? defaultStore(startFolder())),
@@ -122,27 +121,11 @@ function following({ seed, timeLimitSeconds, nodes }: FaultPlan, experiment: Exp
   );
 }
 
-/**
- * Makes the experiment refuse to run if this machine can inject none of its faults, since an example exists to show
- * what those faults do.
- */
-function needingFaults(experiment: Experiment): Experiment {
-  const { nemesis } = experiment;
-  if (nemesis?.preflight === undefined) return experiment;
-  const preflight: typeof nemesis.preflight = async (environment) => {
-    const obstacles = (await nemesis.preflight?.(environment)) ?? [];
-    const [first] = obstacles;
-    if (first === undefined || obstacles.length < nemesis.names.length) return obstacles;
-    throw new ChaosError('environment_unavailable', `cannot inject ${first.kind}: ${first.reason}`);
-  };
-  return { ...experiment, nemesis: { ...nemesis, preflight } };
-}
-
 function announced(experiment: Experiment, output: Output): Experiment {
   return {
     ...experiment,
-    makeEnvironment: async (options) => {
-      const environment = await experiment.makeEnvironment(options);
+    makeEnvironment: async (options, checkOutline) => {
+      const environment = await experiment.makeEnvironment(options, checkOutline);
       output.write(`Environment: ${environment.description}.\n`);
       return environment;
     },

@@ -29,14 +29,12 @@ interface PlannedRun {
 }
 
 /** The kinds that must take effect. */
-function requiredKinds({ faults, leftOut, named }: Plan): string[] {
+function requiredKinds({ faults }: Plan): string[] {
   const required = faults.filter(({ need }) => need === 'required');
   // If all faults are optional, they are all treated as required, because a run in which no fault took effect must
   // never be valid.
   const planned = (required.length > 0 ? required : faults).map(({ action }) => action.kind);
-  return [
-    ...new Set([...planned, ...leftOut.map(({ kind }) => kind).filter((kind) => named.includes(kind))]),
-  ];
+  return [...new Set(planned)];
 }
 
 /** A nemesis that plans once the nodes run, and then follows that plan. */
@@ -82,7 +80,7 @@ export function followPlan(source: PlanSource): Nemesis {
         ),
         ...(policy.depth === 'thorough' && { isThorough: true }),
         faults: plan.faults.map(toScheduled),
-        leftOut: plan.leftOut.filter(({ kind }) => !plan.named.includes(kind)),
+        leftOut: plan.leftOut,
       };
     },
     namesIn: async (environment) => requiredKinds(await planFor(environment).plan),
@@ -98,13 +96,11 @@ export function followPlan(source: PlanSource): Nemesis {
       } = context;
       const { plan, policy, callTimeoutMs } = planFor(environment);
       const { faults: planned, leftOut, named, isStored = false, gapMs } = await plan;
-      if (planned.length === 0 && leftOut.some(({ kind }) => !named.includes(kind)))
+      if (planned.length === 0 && leftOut.length > 0)
         throw new ChaosError(
           'fault_unsupported',
           'no fault fits the time limit and this environment; the shortest fault needs a time limit of about 8 s',
         );
-      for (const { kind, reason } of leftOut)
-        if (named.includes(kind)) recordSkipped(sink, `unplanned-${kind}`, kind, reason);
       const endMs = isStored || policy.depth === 'thorough' ? Infinity : timeLimitMs;
       for (const { id, action } of planned.filter(({ startMs }) => startMs >= endMs))
         recordSkipped(sink, id, action.kind, 'it was planned for after the time limit');

@@ -13,10 +13,11 @@ import type { ListedFault } from './interface/define-fault.ts';
 import { toPlay, type FaultPlan } from './interface/fault-plan.ts';
 import { parseFaultPlan } from './parse-plan.ts';
 import { asPlanned, type Fault } from './interface/fault.ts';
-import type { Nemesis, RunParameters } from './interface/nemesis.ts';
+import type { Nemesis, Outline, RunParameters } from './interface/nemesis.ts';
 import { peersOf, targetsOf } from './interface/nodes.ts';
-import type { NemesisMode, Policy } from './interface/policy.ts';
+import { policyOf, type NemesisMode, type Policy } from './interface/policy.ts';
 import { fitPlan, type FittedPlan } from './planning/fit-plan.ts';
+import { refuseLeftOut, refuseUnfit } from './planning/named-faults.ts';
 import { roundsOfRun } from './planning/rounds-of-run.ts';
 import { NOT_CHOSEN, scheduleFromGoals } from './planning/schedule.ts';
 import { selectFaults, suitedTo, withoutFallbacks, type FaultSelection } from './planning/select-faults.ts';
@@ -90,6 +91,33 @@ export function makeNemesis(
   const listsFaults = options.faults !== undefined;
   const faultsIn = (environment: Environment, run?: RunParameters): readonly Fault[] =>
     listsFaults ? faults : suitedTo(environment, faults, run?.application);
+  const plannerOf = (outline: Outline, run: RunParameters | undefined, policy: Policy) => {
+    const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
+    if (seed === undefined || timeLimitSeconds === undefined)
+      throw new ChaosError('bad_arguments', 'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()');
+    const { electionTimeoutMs = 500, leadership = 'elected' } = outline.system;
+    const stretch =
+      (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs;
+    return {
+      seed,
+      nodes: targetsOf(outline),
+      hasOtherNodes: outline.nodes.some(({ suffersFaults }) => suffersFaults === false),
+      durationMs: timeLimitSeconds * 1000,
+      electionTimeoutMs,
+      overlap,
+      stretch,
+      gapMs: policy.gaps === 'interval' ? stretch * DEFAULTS.intervalMs : undefined,
+      leadership: guessesLeader(outline) ? ('guessed' as const) : leadership,
+      listsFaults,
+      // Vary the lengths for a Maelstrom program, because Maelstrom's own partitions last anywhere from zero to twice
+      // the interval.
+      hasUnevenLengths: outline.relay !== undefined,
+      application: run?.application,
+      policy,
+      named: [named, groups.flat()],
+      callTimeoutMs: run?.callTimeoutMs,
+    };
+  };
   const made = followPlan({
     planningMode: {
       ...traits,
@@ -113,35 +141,7 @@ export function makeNemesis(
     repeats: REPEATS,
     reacts: true,
     plan: async (environment, run, policy) => {
-      const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
-      if (seed === undefined || timeLimitSeconds === undefined)
-        throw new ChaosError(
-          'bad_arguments',
-          'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()',
-        );
-      const { electionTimeoutMs = 500, leadership = 'elected' } = environment.system;
-      const stretch =
-        (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs;
-      const gapMs = policy.gaps === 'interval' ? stretch * DEFAULTS.intervalMs : undefined;
-      const planner = {
-        seed,
-        nodes: targetsOf(environment),
-        hasOtherNodes: environment.nodes.some(({ suffersFaults }) => suffersFaults === false),
-        durationMs: timeLimitSeconds * 1000,
-        electionTimeoutMs,
-        overlap,
-        stretch,
-        gapMs,
-        leadership: guessesLeader(environment) ? ('guessed' as const) : leadership,
-        listsFaults,
-        // Vary the lengths for a Maelstrom program, because Maelstrom's own partitions last anywhere from zero to twice
-        // the interval.
-        hasUnevenLengths: environment.relay !== undefined,
-        application: run?.application,
-        policy,
-        named: [named, groups.flat()],
-        callTimeoutMs: run?.callTimeoutMs,
-      };
+      const planner = plannerOf(environment, run, policy);
       const needed = listsFaults
         ? faults
         : await withoutFallbacks(faultsIn(environment, run), environment, run?.callTimeoutMs);
@@ -160,6 +160,7 @@ export function makeNemesis(
       const fitted = await fitPlan(allowed, environment, planner, (some) =>
         scheduleFromGoals(some, { ...planner, named: planner.named.map(inRun), rounds }),
       );
+      refuseLeftOut(selection, fitted.leftOut);
       const optional = [
         ...(listsFaults ? [] : optionalKinds(selection, fitted, environment, policy)),
         ...(named.includes(randomRound) ? [] : [randomRound.name]),
@@ -172,14 +173,20 @@ export function makeNemesis(
         leftOut: fitted.leftOut.map((one) =>
           policy.choosesDuration && one.lacksTime === true ? { ...one, reason: NOT_CHOSEN } : one,
         ),
-        named: namedKinds(selection, fitted),
+        named: named.map(({ name }) => name),
         durationMs: fitted.durationMs,
-        gapMs,
+        gapMs: planner.gapMs,
       };
     },
   });
   return {
     ...made,
+    refuseUnfit: (outline, run) => refuseUnfit(selection, outline, plannerOf(outline, run, policyOf(made, run))),
+    preflight: async (environment) => {
+      const obstacles = (await made.preflight?.(environment)) ?? [];
+      refuseLeftOut(selection, obstacles);
+      return obstacles;
+    },
     thorough() {
       // If a user has copied this nemesis and replaced `run`, the thorough version would silently drop that `run`.
       if (this.run !== made.run) throw notThorough();
@@ -220,17 +227,6 @@ function optionalKinds(
   // Many services never talk to each other, so a fault that is not aimed by a goal may hit only unused links.
   const aimed = faults.filter(({ goal }) => goal !== undefined).map(({ action }) => action.kind);
   return [...optional, ...faults.map(({ action }) => action.kind).filter((kind) => !aimed.includes(kind))];
-}
-
-/**
- * The kinds that the test asks for. If no kind of a listed group fits, the whole group counts as named, so that it is
- * reported like a named fault that does not fit.
- */
-function namedKinds({ named, groups }: FaultSelection, { leftOut }: FittedPlan): string[] {
-  const inVain = groups.filter((group) =>
-    group.every(({ name }) => leftOut.some(({ kind }) => kind === name)),
-  );
-  return [...named, ...inVain.flat()].map(({ name }) => name);
 }
 
 /**

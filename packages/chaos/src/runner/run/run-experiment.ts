@@ -24,9 +24,10 @@ import { planGroups, type SystemGroup } from './load/plan-groups.ts';
 import type { RunObserver } from './run-dependencies.ts';
 import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
 import { CallGuard } from './setup/call-guard.ts';
-import { checkEnvironment, checkExperiment } from './setup/check-experiment.ts';
+import { checkExperiment } from './setup/check-experiment.ts';
 import type { Experiment } from './setup/experiment.ts';
 import { guardEnvironment } from './setup/guard-environment.ts';
+import { makeEnvironment } from './setup/make-environment.ts';
 import { concludeAndStore, reasonOfFailure, type SystemChecks } from './storing/check-and-report.ts';
 import { recordOfWorkload } from './storing/recorded-workload.ts';
 import { RunFolder } from './storing/run-folder.ts';
@@ -161,8 +162,7 @@ async function prepareRun(
     facilities: experiment.nemesis?.facilities ?? [],
   };
   const made = await guard
-    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, async () =>
-      checkEnvironment(await experiment.makeEnvironment(environmentOptions)),
+    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, () => makeEnvironment(experiment, environmentOptions, policy),
     )
     .catch(async (error: unknown) => {
       await folder.remove();

@@ -7,6 +7,7 @@ import type { Environment, EnvironmentOptions } from '../environment/environment
 import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
 import type { Experiment } from '../run/setup/experiment.ts';
+import { outlineOf } from './outline.ts';
 import { withRoles, type Roles } from './roles.ts';
 import type { Placement } from './test-definition.ts';
 
@@ -40,8 +41,11 @@ export function place(
   };
   return {
     system,
-    makeEnvironment: async (options) =>
-      withRoles(await make({ ...options, ...definedOf({ diskMegabytes: diskSize }) }), roles),
+    makeEnvironment: async (options, checkOutline) => {
+      const outline = checkOutline && (await outlineOf(compose, system, roles));
+      if (outline !== undefined) checkOutline?.(outline);
+      return withRoles(await make({ ...options, ...definedOf({ diskMegabytes: diskSize }) }), roles);
+    },
   };
 }
 

@@ -2,7 +2,7 @@
 import { ChaosError } from '../../errors.ts';
 import { DEFAULTS } from '../../util/defaults.ts';
 import { EnvironmentWrapper } from '../environment/environment-wrapper.ts';
-import type { Environment } from '../environment/environment.ts';
+import type { Environment, NodeAddress } from '../environment/environment.ts';
 import { roleOfFault } from '../nemesis/faults/index.ts';
 import { numberedNodes } from '../run/setup/settings.ts';
 import type { ParsedTest } from './test-definition.ts';
@@ -55,21 +55,18 @@ export function readRoles(
 }
 
 /** The same environment, whose nodes carry their roles. */
-export function withRoles(environment: Environment, { byNode, withClients, withFaults }: Roles): Environment {
-  if (byNode.size === 0) return environment;
+export function withRoles(environment: Environment, roles: Roles): Environment {
+  if (roles.byNode.size === 0) return environment;
   return EnvironmentWrapper.of(environment).extend({
     get nodes() {
-      return environment.nodes.map((node) => {
-        const name = node.service ?? node.id;
-        const role = byNode.get(name);
-        if (role === undefined) return node;
-        return {
-          ...node,
-          role,
-          hasClients: withClients.includes(name),
-          suffersFaults: withFaults.includes(name),
-        };
-      });
+      return environment.nodes.map((node) => nodeWithRole(node, roles));
     },
   });
+}
+
+export function nodeWithRole(node: NodeAddress, { byNode, withClients, withFaults }: Roles): NodeAddress {
+  const name = node.service ?? node.id;
+  const role = byNode.get(name);
+  if (role === undefined) return node;
+  return { ...node, role, hasClients: withClients.includes(name), suffersFaults: withFaults.includes(name) };
 }

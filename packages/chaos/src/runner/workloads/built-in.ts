@@ -1,4 +1,4 @@
-import type { Workload } from './workload.ts';
+import { isDoneWhenAcknowledged, type Workload } from './workload.ts';
 
 /** A symbol from the global registry, since a test file may have its own copy of this package. */
 const MARK = Symbol.for('@seaworthy/chaos.builtInChecks');
@@ -36,6 +36,18 @@ export function builtInOptions(workload: Workload): Workload['options'] {
   const mark = markOf(workload);
   const isSame = mark?.checks.length === checks.length && mark.checks.every((one, at) => one === checks[at]);
   return isSame && mark.name === workload.name ? mark.options : undefined;
+}
+
+/** The line of a test file that gives a built-in workload further options, whose values are source text. */
+export function lineWithOptions(workload: Workload, more: Readonly<Record<string, string>>): string {
+  const { name } = workload;
+  const known = Object.entries(builtInOptions(workload) ?? {}).map(([option, value]): [string, string] => [
+    option,
+    JSON.stringify(value).replaceAll('"', "'"),
+  ]);
+  const done = declaresDone(workload) && { done: isDoneWhenAcknowledged(workload) ? "'acknowledged'" : '…' };
+  const options = Object.entries({ ...Object.fromEntries(known), ...done, ...more }).map((pair) => pair.join(': '));
+  return `workload: workloads${name.includes('-') ? `['${name}']` : `.${name}`}({ ${options.join(', ')} }),`;
 }
 
 export function hasOwnGenerator(workload: Workload): boolean {

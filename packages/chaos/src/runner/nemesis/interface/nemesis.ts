@@ -85,6 +85,12 @@ export interface RunParameters {
   readonly application?: Application | undefined;
 }
 
+/** What is known of an environment before anything is built or started. Every environment is its own outline. */
+export interface Outline extends Pick<Environment, 'nodes' | 'system' | 'relay'> {
+  /** Undefined if the kind of environment is not chosen yet. It is then not `compose`. */
+  readonly name: string | undefined;
+}
+
 /** Injects faults while the clients run. */
 export interface Nemesis {
   /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
@@ -99,6 +105,8 @@ export interface Nemesis {
   thorough?(): Nemesis;
   /** @internal Returns a nemesis that follows a stored plan and has the same user-defined faults as this one. */
   following?(plan: FaultPlan): Nemesis;
+  /** @internal Throws `bad_arguments` if a fault that the test names does not fit the outline or the time limit. */
+  refuseUnfit?(outline: Outline, run: RunParameters): void;
   /** The faults that it cannot inject, as far as that is known before the nodes start. The run prints them. */
   preflight?(environment: Environment): Promise<FaultPlan['leftOut']>;
   /** The plan that it will follow, which is stored with the run. Called once the nodes are up, before `namesIn`. */

@@ -113,7 +113,7 @@ export function idsOf({ nodes }: Environment): string[] {
 }
 
 /** The nodes that faults may aim at. */
-export function targetsOf({ nodes }: Environment): string[] {
+export function targetsOf({ nodes }: Pick<Environment, 'nodes'>): string[] {
   return nodes.filter(({ suffersFaults }) => suffersFaults !== false).map(({ id }) => id);
 }
 

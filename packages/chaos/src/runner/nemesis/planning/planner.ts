@@ -18,7 +18,8 @@
 // 1. `select-faults.ts` turns the test's `faults` and `except` into a list of kinds. `services-of.ts` decides whether
 //    the system is a cluster or an application, and infers which service depends on which.
 // 2. `fit-plan.ts` leaves out, with a reason, each kind that is unsupported, needs more nodes or does not fit the time
-//    limit. `preflight.ts` warns of unsupported kinds before the nodes start.
+//    limit. `preflight.ts` finds unsupported kinds before the nodes start, and `named-faults.ts` refuses the run if
+//    the test names a kind that is left out.
 // 3. `goals.ts` and `application-goals.ts` list the goals by priority.
 // 4. `schedule.ts` drives steps 5 to 8 and sets the duration of the run.
 // 5. This file picks a fault for each goal, keeps the most important ones if time is short, and sorts them from mild

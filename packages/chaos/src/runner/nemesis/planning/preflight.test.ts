@@ -28,7 +28,7 @@ it('the preflight check reports the faults that cannot be injected, before any n
       concurrency: 1,
       ratePerSecond: 1,
       client: clientOf(() => ({ type: 'fail' })),
-      nemesis: nemesis({ faults: ['kill', 'latency', 'loss', 'power-loss'] }),
+      nemesis: nemesis({ faults: ['single'], except: ['partition', 'clock', 'jitter', 'narrow'] }),
       makeEnvironment: async (options) =>
         Object.assign(await chooseEnvironment('proxies', { ...options, system }), {
           start: () => Promise.reject(new Error('the start was reached')),
@@ -37,9 +37,7 @@ it('the preflight check reports the faults that cannot be injected, before any n
     { store, output: { isTerminal: false, columns: 80, write: (line) => lines.push(line) } },
   );
   await expect(run).rejects.toThrow('the start was reached');
-  const hasDisks = process.platform === 'linux' && process.geteuid?.() === 0;
-  const expected = [/ latency, loss: .*--env docker/, ...(hasDisks ? [] : [/ power-loss: .*sudo/])];
-  expect(lines.filter((line) => line.startsWith('Cannot inject'))).toEqual(
-    expected.map((pattern): unknown => expect.stringMatching(pattern)),
-  );
+  expect(lines.filter((line) => line.startsWith('Cannot inject'))).toEqual([
+    expect.stringMatching(/ latency, loss: .*--env docker/),
+  ]);
 });

@@ -10,7 +10,7 @@ const TRIED_IN_NODES = faultsNamed(['network', 'bit-flip', 'truncate', 'cpu-star
 
 /**
  * Lists the built-in faults among `faults` that cannot be injected, as far as that is known before the nodes start. The
- * result only informs the user: the planner checks every fault again once the nodes are running.
+ * planner checks every fault again once the nodes are running.
  */
 export async function preflight(faults: readonly Fault[], environment: Environment): Promise<LeftOutFault[]> {
   const asked = FAULTS.filter(

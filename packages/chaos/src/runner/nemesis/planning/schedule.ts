@@ -57,6 +57,21 @@ export function scheduleFromGoals(among: readonly Fault[], options: PlannerOptio
   };
 }
 
+/** The kinds that cannot begin within a given time limit, and a limit that holds all kinds. */
+export function findLateKinds(among: readonly Fault[], options: PlannerOptions): ReturnType<typeof lackingTime> {
+  if (options.policy.schedule === 'spread')
+    return lackingTime((some, times) => planFromGoals(some, { ...options, ...times }), among, options);
+  // A thorough plan has the shortest possible times, and is cut off at the limit. Only the kinds that are named
+  // individually are sure to be in it.
+  const [named = []] = options.named;
+  const planned = planFromGoals(named, options);
+  const firsts = named.flatMap(({ name }) => planned.find(({ action }) => action.kind === name) ?? []);
+  return {
+    kinds: firsts.filter(({ startMs }) => startMs >= options.durationMs).map(({ action }) => action.kind),
+    neededMs: 2 * Math.max(0, ...firsts.map(({ stopMs }) => stopMs)),
+  };
+}
+
 /**
  * The duration of a spread plan, which is at least `options.durationMs`. The default faults get enough time to serve
  * every goal. A test that lists its faults has chosen what to test, so it gets only enough time for each kind to come

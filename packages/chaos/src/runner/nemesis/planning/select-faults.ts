@@ -13,10 +13,13 @@ import { servicesOf } from './services-of.ts';
 /** The faults that the options of a nemesis stand for. */
 export interface FaultSelection {
   readonly faults: readonly Fault[];
+  /** The test's list as it was given. It is empty for the default faults. */
+  readonly listed: readonly (string | ListedFault)[];
   /** The faults that the test names individually. */
   readonly named: readonly Fault[];
   /**
-   * The faults of each group that the test lists. The group `single` is planned like the default, and is not included.
+   * For each entry of `listed`, the faults of the group that it names. The group `single` is planned like the default,
+   * and is not included.
    */
   readonly groups: readonly (readonly Fault[])[];
   /** The default faults that may have no effect on a correct system, or from which it may not recover without help. */
@@ -51,6 +54,7 @@ export function selectFaults(
     );
     return {
       faults: listed.map(({ fault }) => fault),
+      listed: [],
       named: [],
       groups: [],
       harsh: harsh.map(({ fault }) => fault),
@@ -74,6 +78,7 @@ export function selectFaults(
   const hasOnlyRounds = others.length === 0 && faults.length > 0;
   return {
     faults,
+    listed: given,
     named: faults.filter(({ name }) => names.includes(name)),
     groups,
     harsh: [],

@@ -11,7 +11,7 @@ import { chooseForOpenRun, type PlannerOptions } from './planner.ts';
 import type { Window } from './windows.ts';
 
 /** The length of a thorough run without a time limit. */
-const THOROUGH_MS = 900_000;
+export const THOROUGH_MS = 900_000;
 
 const SLOWING: Window = [
   { fault: latency({ on: 'all' }) },

@@ -2,7 +2,7 @@ import type { MakeClient } from '../../clients/client.ts';
 import type { Client } from '../../clients/connection.ts';
 import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
 import type { Rule, RunStart } from '../../history/run-notes.ts';
-import type { Nemesis } from '../../nemesis/interface/nemesis.ts';
+import type { Nemesis, Outline } from '../../nemesis/interface/nemesis.ts';
 import type { ExtraWorkloadName, WorkloadName } from '../../workloads/workload-names.ts';
 import type { WorkloadDefinition } from '../../workloads/workload.ts';
 
@@ -12,8 +12,14 @@ export interface Experiment {
   readonly name: string;
   /** The ids of the nodes, such as `n1`. */
   readonly nodes: readonly string[];
-  /** Creates the environment in which the cluster runs; starts nothing yet. */
-  readonly makeEnvironment: (options: Omit<EnvironmentOptions, 'system'>) => Promise<Environment>;
+  /**
+   * Creates the environment in which the cluster runs; starts nothing yet. The runner's own environments first pass
+   * their outline to `checkOutline`, so that a test is refused before its images are built.
+   */
+  readonly makeEnvironment: (
+    options: Omit<EnvironmentOptions, 'system'>,
+    checkOutline?: (outline: Outline) => void,
+  ) => Promise<Environment>;
   /** Connects a client process to its node. Give exactly one of `client` and `makeClient`. */
   readonly client?: Client;
   /** Makes a client that decides for itself which node to use, for `kv`, `register`, transactions and ordered keys. */

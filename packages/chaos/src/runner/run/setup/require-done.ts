@@ -1,7 +1,7 @@
 // From outside, a job that is late looks like a job that is lost, and a restart hides a worker that was stuck. Only the
 // test can say when accepted work is done, so a test that does not say it is refused.
 import { ChaosError } from '../../../errors.ts';
-import { builtInOptions, hasDone } from '../../workloads/built-in.ts';
+import { builtInOptions, hasDone, lineWithOptions } from '../../workloads/built-in.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import { hasJobs, probeOf } from '../load/work-probes.ts';
 
@@ -17,14 +17,9 @@ export function requireDone(workload: Workload): void {
 /** Throws `bad_arguments` if the runner could not tell when an application has finished the jobs of this workload. */
 export function requireDoneOfApplication(workload: Workload): void {
   if (!hasJobs(workload) || probeOf(workload) !== undefined) return;
-  const { name } = workload;
-  const make = /^\w+$/.test(name) ? `workloads.${name}` : `workloads['${name}']`;
-  const options = Object.entries(builtInOptions(workload) ?? {})
-    .map(([option, value]) => `${option}: ${JSON.stringify(value).replaceAll('"', "'")}, `)
-    .join('');
   throw missingDone(
-    `the system has several services, so the workload ${name} must say when an acknowledged write is done. Write one of these lines in the test file, and import workloads from @seaworthy/chaos/runner`,
-    (done) => `workload: ${make}({ ${options}done: ${done} }),`,
+    `the system has several services, so the workload ${workload.name} must say when an acknowledged write is done. Write one of these lines in the test file, and import workloads from @seaworthy/chaos/runner`,
+    (done) => lineWithOptions(workload, { done }),
   );
 }
 

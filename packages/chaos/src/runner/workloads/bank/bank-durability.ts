@@ -22,6 +22,11 @@ const EXCUSES_PER_ACCOUNT = 4;
  */
 const MAX_SUMS = 20_000;
 
+/** How many accounts a bank needs so that this many transfers of unknown outcome cannot hide a loss. */
+export function accountsFor(excuses: number): number {
+  return PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT);
+}
+
 /**
  * Checks that the final balances result from the acknowledged transfers plus some of the transfers of unknown outcome.
  * Checking the total is not enough, because a bank that forgets whole transfers keeps its total.
@@ -62,7 +67,7 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     const excuses = this.#countExcuses();
     const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
     if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.unknownReason();
-    return `${excuses} transfers of unknown outcome could hide a lost transfer; answer fail for a transfer that certainly did not happen, or give the bank at least ${PROBE_ACCOUNTS + Math.ceil(excuses / EXCUSES_PER_ACCOUNT)} accounts`;
+    return `${excuses} transfers of unknown outcome could hide a lost transfer; answer fail for a transfer that certainly did not happen, or give the bank at least ${accountsFor(excuses)} accounts`;
   }
 
   #countExcuses(): number {

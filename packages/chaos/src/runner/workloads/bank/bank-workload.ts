@@ -3,9 +3,10 @@ import { impliesLevel } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
 import { BankCheck, type Balances } from './bank-check.ts';
-import { BankDurabilityCheck } from './bank-durability.ts';
+import { accountsFor, BankDurabilityCheck } from './bank-durability.ts';
 import { gen } from '../../generators/gen.ts';
 import type { Json } from '../../history/operation.ts';
+import { builtInOptions, hasOwnGenerator } from '../built-in.ts';
 import { untilSettled } from '../until-settled.ts';
 import {
   CONVERGENCE_MS,
@@ -39,8 +40,12 @@ export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
 
 const EXPECTED = 'the balances, as an object by account or as a list in the order of the accounts';
 
+const ACCOUNTS = { usual: 5, most: 1000 };
+/** Even a quick system leaves the outcome of a transfer unknown about this often, which is once in five faults. */
+const SECONDS_PER_EXCUSE = 30;
+
 const schema = z.strictObject({
-  accounts: z.int().min(2).max(1000).optional(),
+  accounts: z.int().min(2).max(ACCOUNTS.most).optional(),
   balance: z.int().nonnegative().optional(),
   overdraft: z.boolean().optional(),
   isolation: isolationLevel.optional(),
@@ -51,7 +56,7 @@ const schema = z.strictObject({
 /** `transfer` between accounts, and `read` of all balances at once. `init` creates the accounts before any fault. */
 export function bankWorkload(given?: BankOptions): Workload {
   const options = parseOptions('bank', schema, given);
-  const { accounts = 5, balance = 100, overdraft = false, isolation, increments = false } = options;
+  const { accounts = ACCOUNTS.usual, balance = 100, overdraft = false, isolation, increments = false } = options;
   const { convergenceMs = CONVERGENCE_MS } = options;
   const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean =>
     isolation !== undefined && !impliesLevel(isolation, level);
@@ -79,6 +84,19 @@ export function bankWorkload(given?: BankOptions): Workload {
     },
     results: { read: (value) => balancesOf(value, initial) },
   };
+}
+
+/**
+ * If this is a bank whose accounts are too few to show a lost transfer in such a run, returns a number that leaves a
+ * margin. Half of the clients may be in a transfer when a single fault begins, and a long run has many faults.
+ */
+export function findMissingAccounts(workload: Workload, clients: number, seconds: number): number | undefined {
+  const options = workload.name === 'bank' ? builtInOptions(workload) : undefined;
+  if (options === undefined || workload.rules?.length === 0 || hasOwnGenerator(workload)) return undefined;
+  const excuses = Math.max(clients / 2, seconds / SECONDS_PER_EXCUSE);
+  const accounts = Number(options['accounts'] ?? ACCOUNTS.usual);
+  if (accounts >= Math.min(accountsFor(excuses), ACCOUNTS.most)) return undefined;
+  return Math.min(Math.max(accountsFor(4 * excuses), ACCOUNTS.usual), ACCOUNTS.most);
 }
 
 /** An account whose balance is null is missing. */
