@@ -4,8 +4,8 @@ import { ChaosError, messageOf } from '../../errors.ts';
 import type { Aid, Environment } from '../environment/environment.ts';
 import { readEnd, readLastLines, withError } from '../environment/process/exits/log-tail.ts';
 import type { Assumption } from '../history/assumption.ts';
-import type { Effect } from '../history/effects.ts';
-import { hasEffect } from '../history/fault-record.ts';
+import { restartsNodes } from '../history/effects.ts';
+import { effectsOf, hasEffect } from '../history/fault-record.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { Crash } from '../verdict/results.ts';
 import { findCrashes } from '../verdict/rules/crashes.ts';
@@ -31,7 +31,7 @@ const NAMES: Readonly<Record<Aid, string>> = {
   clock: "the runner's clock (libfaketime, or a module for Node.js)",
 };
 
-const RESTARTING: readonly Effect[] = ['stops', 'restarts', 'shuts-down'];
+
 const QUOTE_LENGTH = 400;
 
 /** How Python, Java, Ruby and Rust report the end of a thread. Python names the error after its trace, and Java before. */
@@ -172,7 +172,7 @@ function contextOf({ node, time }: Crash, view: RunView, log: string): ExitConte
   const before = view.faults.all.filter(({ status, from }) => status !== 'skipped' && from <= time);
   const all = [...findCrashes(view), ...findCrashes(view, 'exit')].filter((exit) => exit.node === node);
   const isComplete = !all.some(({ description }) => description.endsWith('are not recorded'));
-  const hasRestarted = before.some((fault) => RESTARTING.some((effect) => hasEffect(fault, effect)));
+  const hasRestarted = before.some((fault) => restartsNodes(effectsOf(fault)));
   return {
     log,
     quotes: isComplete && hasRestarted ? all.map((exit) => exit.log) : undefined,

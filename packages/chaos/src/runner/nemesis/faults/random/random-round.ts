@@ -5,13 +5,13 @@
 // The player, the report and shrinking all treat a round as one fault with steps, like a sequence. round-scope.ts says
 // what the rounds of a run may do, draw-round.ts makes the plan of one round, and round-player.ts plays it.
 import { ChaosError } from '../../../../errors.ts';
-import type { Effect } from '../../../history/effects.ts';
 import type { Fault, FaultState, OptionalStep } from '../../interface/fault.ts';
 import { awaitAnswers, peersOf, targetsOf } from '../../interface/nodes.ts';
 import { SequenceSteps } from '../sequences/sequence-steps.ts';
 import { drawRound, KINDS, ROUND_MS, type RoundPlan, type StrikeKind } from './draw-round.ts';
 import { RoundPlayer } from './round-player.ts';
 import type { RoundScope } from './round-scope.ts';
+import { TRAITS } from './strike-traits.ts';
 
 interface RoundState extends FaultState {
   readonly plan: RoundPlan;
@@ -20,17 +20,6 @@ interface RoundState extends FaultState {
   playing?: Promise<void>;
 }
 
-/**
- * For each kind of strike: its effect, its name in descriptions, and the name of the step that shrinking removes to
- * leave the kind out.
- */
-const TRAITS: Readonly<Record<StrikeKind, { effect: Effect; noun: string; step: OptionalStep }>> = {
-  kill: { effect: 'restarts', noun: 'kills', step: 'restarts' },
-  pause: { effect: 'pauses', noun: 'pauses', step: 'pauses' },
-  partition: { effect: 'cuts-links', noun: 'partitions', step: 'cuts' },
-  delay: { effect: 'degrades-links', noun: 'delays', step: 'delays' },
-  clock: { effect: 'moves-clocks', noun: 'clock jumps', step: 'clock-jumps' },
-};
 /** The steps that a round's `without` may name. */
 export const ROUND_STEPS: readonly OptionalStep[] = [
   ...KINDS.map((kind) => TRAITS[kind].step),
@@ -89,7 +78,7 @@ export const randomRound: Fault<RoundPlan, RoundState> = {
     // the time.
     const kinds = kindsOf(plan);
     const hitsProcesses = kinds.includes('kill') || kinds.includes('pause');
-    return await steps.evidence(hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effect));
+    return await steps.evidence(hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effects[0]));
   },
   stop: async (state) => {
     await finishSteps(state);
@@ -124,7 +113,7 @@ function traitsOf(plan: RoundPlan): ReturnType<NonNullable<Fault['traitsOf']>> {
   const hasCrashPoints = kills.some(({ crashPoint }) => crashPoint !== undefined);
   return {
     effects: [
-      ...kinds.map((kind) => TRAITS[kind].effect),
+      ...kinds.map((kind) => TRAITS[kind].effects[0]),
       ...(losesPower(plan) ? (['loses-unsynced-data'] as const) : []),
       ...(randomRound.effects ?? []),
     ],

@@ -3,11 +3,12 @@
 // the environment.
 import type { Environment } from '../../../environment/environment.ts';
 import { isCluster, serviceOf, type Application } from '../../../history/application.ts';
-import { reachesMajority, type Effect } from '../../../history/effects.ts';
+import { reachesMajority } from '../../../history/effects.ts';
 import type { Fault } from '../../interface/fault.ts';
 import { peersOf, targetsOf } from '../../interface/nodes.ts';
 import { whyClockIsFixed } from '../clock/clock-coverage.ts';
 import type { Shape, StrikeKind } from './draw-round.ts';
+import { TRAITS } from './strike-traits.ts';
 
 /** The nodes of one role, identified by one of these nodes. */
 export interface RoundGroup {
@@ -86,14 +87,6 @@ export function scopeOf(facts: ScopeFacts): RoundScope | undefined {
   };
 }
 
-const EFFECTS_OF: Readonly<Record<StrikeKind, readonly Effect[]>> = {
-  kill: ['stops', 'restarts', 'loses-unsynced-data'],
-  pause: ['pauses'],
-  partition: ['cuts-links', 'isolates'],
-  delay: ['degrades-links'],
-  clock: ['moves-clocks'],
-};
-
 /**
  * Whether the rounds have every effect of this fault, so that a run need not repeat the fault. No round does what a
  * sequence does, which times its steps by the system's reactions. A fault on all nodes is too rare in rounds to count,
@@ -101,7 +94,7 @@ const EFFECTS_OF: Readonly<Record<StrikeKind, readonly Effect[]>> = {
  */
 export function isReplacedBy({ kinds }: RoundScope, { effects = [], reach }: Fault): boolean {
   return (
-    reach !== 'all' && effects.every((effect) => kinds.some((kind) => EFFECTS_OF[kind].includes(effect)))
+    reach !== 'all' && effects.every((effect) => kinds.some((kind) => TRAITS[kind].effects.includes(effect)))
   );
 }
 
