@@ -148,8 +148,8 @@ describe('nemesis()', () => {
   });
 
   it('reduces a group of faults to the kinds that fit the system', async () => {
-    const { required } = await planOf({ faults: ['partition', 'network'] }, threeNodes('none'));
-    expect(required).toEqual(expect.arrayContaining(['partition-one', 'latency']));
+    const { required } = await planOf({ faults: ['partition'] }, threeNodes('none'));
+    expect(required).toContain('partition-one');
     expect(required).not.toContain('partition-leader');
   });
 
@@ -231,9 +231,10 @@ describe('nemesis()', () => {
     expect([await lengthOf(30), await lengthOf(10)]).toEqual([30, 16]);
   });
 
-  it('still requires a named fault that the environment does not support', async () => {
-    const plan = await planOf({ faults: ['kill', 'latency'] });
-    expect([[...kindsOf(plan)], plan.required, plan.leftOut]).toEqual([['kill'], ['kill', 'latency'], []]);
+  it.each(['latency', 'network'])('refuses %s if the environment does not support it', async (name) => {
+    await expect(planOf({ faults: ['kill', name] })).rejects.toThrow(
+      /^nemesis: cannot inject latency.*'kill'/s,
+    );
   });
 
   it('sets up disks and clocks by default, but not for the group `single`', () => {

@@ -94,7 +94,10 @@ export function makeNemesis(
   const plannerOf = (outline: Outline, run: RunParameters | undefined, policy: Policy) => {
     const { seed = run?.seed, timeLimitSeconds = run?.timeLimitSeconds } = given;
     if (seed === undefined || timeLimitSeconds === undefined)
-      throw new ChaosError('bad_arguments', 'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()');
+      throw new ChaosError(
+        'bad_arguments',
+        'nemesis: needs `seed` and `timeLimitSeconds`, or a call of planIn()',
+      );
     const { electionTimeoutMs = 500, leadership = 'elected' } = outline.system;
     const stretch =
       (given.intervalMs ?? Math.max(DEFAULTS.intervalMs, 3 * electionTimeoutMs)) / DEFAULTS.intervalMs;
@@ -181,7 +184,8 @@ export function makeNemesis(
   });
   return {
     ...made,
-    refuseUnfit: (outline, run) => refuseUnfit(selection, outline, plannerOf(outline, run, policyOf(made, run))),
+    refuseUnfit: (outline, run) =>
+      refuseUnfit(selection, outline, plannerOf(outline, run, policyOf(made, run))),
     preflight: async (environment) => {
       const obstacles = (await made.preflight?.(environment)) ?? [];
       refuseLeftOut(selection, obstacles);

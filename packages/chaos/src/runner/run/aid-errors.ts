@@ -31,7 +31,6 @@ const NAMES: Readonly<Record<Aid, string>> = {
   clock: "the runner's clock (libfaketime, or a module for Node.js)",
 };
 
-
 const QUOTE_LENGTH = 400;
 
 /** How Python, Java, Ruby and Rust report the end of a thread. Python names the error after its trace, and Java before. */

@@ -162,7 +162,8 @@ async function prepareRun(
     facilities: experiment.nemesis?.facilities ?? [],
   };
   const made = await guard
-    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, () => makeEnvironment(experiment, environmentOptions, policy),
+    .call('makeEnvironment()', { timeoutMs: 12 * callTimeoutMs }, () =>
+      makeEnvironment(experiment, environmentOptions, policy),
     )
     .catch(async (error: unknown) => {
       await folder.remove();

@@ -19,7 +19,9 @@ export async function outlineOf(
 ): Promise<Outline | undefined> {
   const files = [compose ?? []].flat();
   const isCompose = compose !== undefined;
-  const nodes = isCompose ? await replicasIn(files, roles.nodes).catch(() => undefined) : roles.nodes.map((id) => ({ id }));
+  const nodes = isCompose
+    ? await replicasIn(files, roles.nodes).catch(() => undefined)
+    : roles.nodes.map((id) => ({ id }));
   return (
     nodes && {
       name: isCompose ? 'compose' : undefined,
@@ -35,8 +37,15 @@ async function replicasIn(
 ): Promise<Pick<NodeAddress, 'id' | 'service'>[]> {
   const cli = await ComposeCli.find();
   // The name of the file's folder may not be a valid name for a project.
-  const model = await readModel({ run: (args) => cli.run(['--project-name', 'outline', ...args]) }, files, services);
+  const model = await readModel(
+    { run: (args) => cli.run(['--project-name', 'outline', ...args]) },
+    files,
+    services,
+  );
   return services.flatMap((service) =>
-    Array.from({ length: Math.max(1, replicasOf(model.services[service] ?? {})) }, (_, at) => ({ id: `${service}-${at + 1}`, service })),
+    Array.from({ length: Math.max(1, replicasOf(model.services[service] ?? {})) }, (_, at) => ({
+      id: `${service}-${at + 1}`,
+      service,
+    })),
   );
 }

@@ -46,7 +46,9 @@ export function lineWithOptions(workload: Workload, more: Readonly<Record<string
     JSON.stringify(value).replaceAll('"', "'"),
   ]);
   const done = declaresDone(workload) && { done: isDoneWhenAcknowledged(workload) ? "'acknowledged'" : '…' };
-  const options = Object.entries({ ...Object.fromEntries(known), ...done, ...more }).map((pair) => pair.join(': '));
+  const options = Object.entries({ ...Object.fromEntries(known), ...done, ...more }).map((pair) =>
+    pair.join(': '),
+  );
   return `workload: workloads${name.includes('-') ? `['${name}']` : `.${name}`}({ ${options.join(', ')} }),`;
 }
 

@@ -14,10 +14,7 @@ import { findLateKinds } from './schedule.ts';
 import type { FaultSelection } from './select-faults.ts';
 
 /** The kinds that the test asks for and that are left out. A listed group counts only if all its kinds are left out. */
-function namedAmong(
-  { named, groups }: FaultSelection,
-  leftOut: readonly LeftOutFault[],
-): LeftOutFault[] {
+function namedAmong({ named, groups }: FaultSelection, leftOut: readonly LeftOutFault[]): LeftOutFault[] {
   const isLeftOut = ({ name }: Fault): boolean => leftOut.some(({ kind }) => kind === name);
   const wanted = [...named, ...groups.filter((group) => group.every(isLeftOut)).flat()];
   return leftOut.filter(({ kind }) => wanted.some(({ name }) => name === kind));
@@ -50,7 +47,9 @@ export function refuseUnfit(selection: FaultSelection, outline: Outline, options
   const unfit = [
     ...tooFewNodes,
     ...selection.faults.flatMap((fault): LeftOutFault[] => {
-      const reason = tooFewNodes.some(({ kind }) => kind === fault.name) ? undefined : obstacleOf(fault, outline);
+      const reason = tooFewNodes.some(({ kind }) => kind === fault.name)
+        ? undefined
+        : obstacleOf(fault, outline);
       return reason === undefined ? [] : [{ kind: fault.name, reason }];
     }),
   ];
@@ -59,7 +58,9 @@ export function refuseUnfit(selection: FaultSelection, outline: Outline, options
   // Only the times matter here, and a fault's `plan` may rely on running nodes.
   const blanks = new Map(selection.faults.map((fault) => [fault, { ...fault, plan: () => ({}) }]));
   const blanksOf = (faults: readonly Fault[]): Fault[] =>
-    faults.filter(({ name }) => !unfit.some(({ kind }) => kind === name)).flatMap((one) => blanks.get(one) ?? []);
+    faults
+      .filter(({ name }) => !unfit.some(({ kind }) => kind === name))
+      .flatMap((one) => blanks.get(one) ?? []);
   const late = findLateKinds(blanksOf(selection.faults), { ...options, named: options.named.map(blanksOf) });
   const lacking = namedAmong(selection, [...unfit, ...late.kinds.map((kind) => ({ kind, reason: '' }))]);
   const kinds = late.kinds.filter((name) => lacking.some(({ kind }) => kind === name));

@@ -58,7 +58,10 @@ export function scheduleFromGoals(among: readonly Fault[], options: PlannerOptio
 }
 
 /** The kinds that cannot begin within a given time limit, and a limit that holds all kinds. */
-export function findLateKinds(among: readonly Fault[], options: PlannerOptions): ReturnType<typeof lackingTime> {
+export function findLateKinds(
+  among: readonly Fault[],
+  options: PlannerOptions,
+): ReturnType<typeof lackingTime> {
   if (options.policy.schedule === 'spread')
     return lackingTime((some, times) => planFromGoals(some, { ...options, ...times }), among, options);
   // A thorough plan has the shortest possible times, and is cut off at the limit. Only the kinds that are named

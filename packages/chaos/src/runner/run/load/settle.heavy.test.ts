@@ -32,7 +32,7 @@ function allAreCharged(all: readonly CompletedOperation[]): string[] {
     .map(({ value }) => `${Number(value)} is not charged.`);
 }
 
-const done: WorkloadDefinition['done'] = {
+const done: NonNullable<WorkloadDefinition['done']> = {
   ask: { f: 'read' },
   when: (charged, { value }) => (charged as Json[]).includes(value),
 };

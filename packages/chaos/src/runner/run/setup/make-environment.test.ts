@@ -44,7 +44,11 @@ async function answerTo(fields: Fields, name?: 'compose'): Promise<string> {
         throw new Error(ACCEPTED);
       },
     };
-    await makeEnvironment(experiment, { nodes: [], runId: '' }, policyOf(experiment.nemesis, experiment));
+    await makeEnvironment(
+      experiment,
+      { nodes: [], runId: '', directory: '' },
+      policyOf(experiment.nemesis, experiment),
+    );
   } catch (error) {
     return (error as Error).message;
   }
@@ -79,7 +83,10 @@ describe('`done`', () => {
     ['`set` with another generator', { workload: { ...set, name: 'own', generator: { f: 'read' } } }],
     ['`set` with another checker', { workload: { ...set, checker: own.checker } }],
     ['the bank of a cluster', { workload: 'bank' }],
-    ['a bank that has it', { ...APPLICATION, workload: workloads.bank({ done: 'acknowledged' }), isolation: 'serializable' }],
+    [
+      'a bank that has it',
+      { ...APPLICATION, workload: workloads.bank({ done: 'acknowledged' }), isolation: 'serializable' },
+    ],
     ['a bank without faults', { ...APPLICATION, workload: 'bank', nemesis: [] }],
     ['a counter', { ...APPLICATION, workload: 'counter' }],
     ['a register', { ...APPLICATION, workload: 'register' }],
@@ -110,7 +117,8 @@ describe('a named fault', () => {
   it.each([false, true])('is refused with a time limit that holds it (thorough: %s)', async (thorough) => {
     const fields = { nemesis: ['kill', 'pause', 'partition-one', 'kill-all'], thorough };
     const timeLimit = Number(/timeLimit: (\d+),$/.exec(await answerTo({ ...fields, timeLimit: 5 }))?.[1]);
-    for (let seed = 1; seed <= 10; seed++) expect(await answerTo({ ...fields, timeLimit, seed })).toBe(ACCEPTED);
+    for (let seed = 1; seed <= 10; seed++)
+      expect(await answerTo({ ...fields, timeLimit, seed })).toBe(ACCEPTED);
   });
 
   it('is refused before the nodes start if the environment lacks it', async () => {

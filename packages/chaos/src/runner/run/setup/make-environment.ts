@@ -21,7 +21,8 @@ export async function makeEnvironment(
 ): Promise<Environment> {
   const { nemesis, seed, timeLimitSeconds, waive = [] } = experiment;
   // Without faults, no worker gets stuck and no transfer is interrupted.
-  const workload = nemesis === undefined || nemesis.names?.length === 0 ? undefined : resolveWorkload(experiment);
+  const workload =
+    nemesis === undefined || nemesis.names?.length === 0 ? undefined : resolveWorkload(experiment);
   if (workload !== undefined && !waive.includes('durability')) requireAccounts(workload, experiment, policy);
   const checkOutline = (outline: Outline): void => {
     if (workload !== undefined && !waive.includes('liveness') && servicesOf(outline) !== undefined)
@@ -41,8 +42,13 @@ export async function makeEnvironment(
   }
 }
 
-function requireAccounts(workload: Workload, { concurrency, timeLimitSeconds }: Experiment, policy: Policy): void {
-  const seconds = policy.depth === 'thorough' && policy.choosesDuration ? THOROUGH_MS / 1000 : timeLimitSeconds;
+function requireAccounts(
+  workload: Workload,
+  { concurrency, timeLimitSeconds }: Experiment,
+  policy: Policy,
+): void {
+  const seconds =
+    policy.depth === 'thorough' && policy.choosesDuration ? THOROUGH_MS / 1000 : timeLimitSeconds;
   const accounts = findMissingAccounts(workload, concurrency, seconds);
   if (accounts === undefined) return;
   throw new ChaosError(

@@ -56,7 +56,13 @@ const schema = z.strictObject({
 /** `transfer` between accounts, and `read` of all balances at once. `init` creates the accounts before any fault. */
 export function bankWorkload(given?: BankOptions): Workload {
   const options = parseOptions('bank', schema, given);
-  const { accounts = ACCOUNTS.usual, balance = 100, overdraft = false, isolation, increments = false } = options;
+  const {
+    accounts = ACCOUNTS.usual,
+    balance = 100,
+    overdraft = false,
+    isolation,
+    increments = false,
+  } = options;
   const { convergenceMs = CONVERGENCE_MS } = options;
   const isBelow = (level: 'read-atomic' | 'snapshot-isolation'): boolean =>
     isolation !== undefined && !impliesLevel(isolation, level);
@@ -90,7 +96,11 @@ export function bankWorkload(given?: BankOptions): Workload {
  * If this is a bank whose accounts are too few to show a lost transfer in such a run, returns a number that leaves a
  * margin. Half of the clients may be in a transfer when a single fault begins, and a long run has many faults.
  */
-export function findMissingAccounts(workload: Workload, clients: number, seconds: number): number | undefined {
+export function findMissingAccounts(
+  workload: Workload,
+  clients: number,
+  seconds: number,
+): number | undefined {
   const options = workload.name === 'bank' ? builtInOptions(workload) : undefined;
   if (options === undefined || workload.rules?.length === 0 || hasOwnGenerator(workload)) return undefined;
   const excuses = Math.max(clients / 2, seconds / SECONDS_PER_EXCUSE);

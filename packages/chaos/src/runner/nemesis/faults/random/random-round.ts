@@ -78,7 +78,9 @@ export const randomRound: Fault<RoundPlan, RoundState> = {
     // the time.
     const kinds = kindsOf(plan);
     const hitsProcesses = kinds.includes('kill') || kinds.includes('pause');
-    return await steps.evidence(hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effects[0]));
+    return await steps.evidence(
+      hitsProcesses ? [] : kinds.slice(0, 1).map((kind) => TRAITS[kind].effects[0]),
+    );
   },
   stop: async (state) => {
     await finishSteps(state);
