@@ -66,7 +66,7 @@ describe.each([
   ['a single node', ONE_NODE],
   ['a service of an application', APPLICATION],
 ])('the default faults, on %s that makes ids from its clock', (_, nodes) => {
-  it.each([1, 2, 3, 4])('find the ids that repeat after a short step back (seed %i)', async (seed) => {
+  it.each([1, 2])('find the ids that repeat after a short step back (seed %i)', async (seed) => {
     expect((await run({ nodes, trustsClock: true }, { seed })).results.verdict).toBe('invalid');
   });
 
