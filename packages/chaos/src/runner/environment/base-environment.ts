@@ -1,21 +1,41 @@
-// What the local, docker, compose and SSH environments have in common. A subclass says how its nodes
-// start and stop, and which network joins them. This class cleans up after a failed start, stops only
-// once, looks nodes up, and passes cuts on to the network.
+// What the built-in environments have in common. A subclass says how its nodes start and stop, which network joins
+// them, and how their clocks are set. This class cleans up after a failed start, stops only once, and passes each fault
+// on to a node, to the network or to the clocks.
 import { ChaosError } from '../../errors.ts';
 import { keepAlive } from '../../util/keep-alive.ts';
+import { HOST_CLOCK } from './controls/clock/clock-control.ts';
+import type { NodeClocks } from './controls/clock/node-clocks.ts';
 import type { LinkRules } from './controls/network/link-rules.ts';
-import type { Link, LinkTraffic, NodeExit } from './environment.ts';
+import type { EnvironmentNode } from './environment-node.ts';
+import type {
+  Capability,
+  ClockReading,
+  ClockSetting,
+  FaultClass,
+  Link,
+  LinkTraffic,
+  NodeExit,
+  ProcessCount,
+  Shutdown,
+} from './environment.ts';
 import { knownNode } from './known-node.ts';
 import { ExitReporter } from './process/exits/exit-reporter.ts';
 
 interface CuttableNetwork {
+  /** Whether links can be cut. Missing if they always can. */
+  readonly capability?: Capability;
   readonly rules?: LinkRules;
   cut(links: readonly Link[]): Promise<void>;
   witness(): Promise<ReadonlyMap<string, LinkTraffic>>;
 }
 
-export abstract class BaseEnvironment<Node> {
+const AVAILABLE: Capability = { available: true };
+
+export abstract class BaseEnvironment<Node extends EnvironmentNode> {
   protected abstract readonly network: CuttableNetwork;
+  protected abstract readonly clocks: NodeClocks;
+  /** Whether the nodes can be paused. */
+  protected readonly pauses: Capability = AVAILABLE;
   protected readonly exits: ExitReporter = new ExitReporter();
   readonly #stopped = new AbortController();
   #stopping: Promise<void> | undefined;
@@ -51,6 +71,65 @@ export abstract class BaseEnvironment<Node> {
     this.exits.watch(listener);
   }
 
+  capability(fault: FaultClass, node?: string): Capability {
+    switch (fault) {
+      case 'partition':
+      case 'one-way-partition':
+        return this.network.capability ?? AVAILABLE;
+      case 'clock-wall':
+      case 'clock-monotonic':
+        return this.clocks.capability(fault, node);
+      case 'pause':
+        return this.pauses;
+      case 'kill':
+        return AVAILABLE;
+    }
+  }
+
+  async kill(id: string): Promise<void> {
+    await this.withNode(id, (node) => node.kill());
+  }
+
+  async shutDown(id: string, signal?: AbortSignal): Promise<Shutdown> {
+    return await this.withNode(id, (node) => node.shutDown(signal));
+  }
+
+  async restart(id: string): Promise<void> {
+    await this.withNode(id, (node) => node.restart());
+  }
+
+  async pause(id: string): Promise<void> {
+    await this.withNode(id, (node) => node.pause());
+  }
+
+  async resume(id: string): Promise<void> {
+    await this.withNode(id, (node) => node.resume());
+  }
+
+  async processes(id: string): Promise<ProcessCount | undefined> {
+    return await this.withNode(id, (node) => node.processes());
+  }
+
+  async listens(id: string): Promise<boolean> {
+    return await this.node(id).listens();
+  }
+
+  logFile(id: string): string {
+    return this.node(id).logFile;
+  }
+
+  async setClock(id: string, setting: ClockSetting): Promise<void> {
+    await this.clocks.set(id, setting);
+  }
+
+  async resetClock(id: string): Promise<void> {
+    await this.clocks.set(id, HOST_CLOCK);
+  }
+
+  async readClock(id: string): Promise<ClockReading> {
+    return await this.clocks.read(id);
+  }
+
   get linkRules(): LinkRules | undefined {
     return this.network.rules;
   }
@@ -71,6 +150,11 @@ export abstract class BaseEnvironment<Node> {
   /** Throws a `RangeError` for a name that is not in the cluster. */
   protected node(id: string): Node {
     return knownNode(id, this.findNode(id));
+  }
+
+  /** Every call that acts on a node's processes passes through here, so that a subclass can make the calls take turns. */
+  protected withNode<Result>(id: string, act: (node: Node) => Promise<Result>): Promise<Result> {
+    return act(this.node(id));
   }
 
   protected abstract findNode(id: string): Node | undefined;

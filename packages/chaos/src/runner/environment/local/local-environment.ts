@@ -8,18 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { poll } from '../../../util/retry.ts';
 import { BaseEnvironment } from '../base-environment.ts';
 import { checkRequirements } from '../check-requirements.ts';
-import {
-  askClock,
-  awaitSetting,
-  checkClockSetting,
-  CLOCK_SHIM,
-  HOST_CLOCK,
-  readShimmedClock,
-  readTakenSetting,
-  shimSetting,
-  WALL_CLOCK_SHIM,
-} from '../controls/clock/clock-control.ts';
-import { hasLibfaketime, NativeClocks, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import { askClock, CLOCK_SHIM, WALL_CLOCK_SHIM } from '../controls/clock/clock-control.ts';
+import { hasLibfaketime, NativeClocks } from '../controls/clock/native-clocks.ts';
 import { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
 import { cgroupLimiter } from '../controls/cpu/cgroup-limiter.ts';
 import { NodeCpus } from '../controls/cpu/node-cpus.ts';
@@ -28,28 +18,24 @@ import type {
   Bypass,
   Capability,
   Caveat,
-  ClockReading,
-  ClockSetting,
   DiskFault,
   Environment,
   EnvironmentOptions,
-  FaultClass,
   Link,
   NodeAddress,
   NodePool,
-  ProcessCount,
   ProcessStatus,
   Route,
-  Shutdown,
   WipeResult,
 } from '../environment.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { peerAddressOf, portsOf } from '../node-context.ts';
+import { canPause } from '../process/can-pause.ts';
 import { StrayProcesses } from '../process/stray-processes.ts';
-import { LOCAL_SHELL, WINDOWS_REMEDY } from '../shell.ts';
+import { LOCAL_SHELL } from '../shell.ts';
 import { lookUpUser } from '../system-user.ts';
 import type { NodeActions, SystemUnderTest } from '../system.ts';
-import { clockHook } from './clock-hook.ts';
+import { clockHook, type LocalClocks } from './clock-hook.ts';
 import { createNetwork, type NetworkChoice } from './create-network.ts';
 import type { LocalNetwork } from './local-network.ts';
 import { LocalNode, type LocalCluster } from './local-node.ts';
@@ -57,12 +43,11 @@ import { NodeFolders } from './node-folders.ts';
 import type { NodeHook } from './node-hook.ts';
 import { PreloadedClocks } from './preloaded-clocks.ts';
 import { replaceFile } from './replace-file.ts';
+import { ShimmedClocks } from './shimmed-clocks.ts';
 
 const DISK_SHIM = fileURLToPath(
   new URL('../../../../src/runner/environment/local/disk-faults.cjs', import.meta.url),
 );
-const NO_SHIM = "it is not a Node.js program, or has lost the runner's NODE_OPTIONS";
-const CLOCK_MS = 1000;
 /** How long the set-up of a node waits for the node before it, which may not listen until it has peers. */
 const LISTEN_MS = 10_000;
 const LISTEN_POLL_MS = 50;
@@ -134,15 +119,14 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   readonly disks: NodeDisks;
   readonly cpu = new NodeCpus((node) => this.node(node).host, cgroupLimiter);
   readonly monotonic = new TimeNamespaces((node) => this.node(node).host, process.geteuid?.() === 0);
-  /** Undefined for a system with `runtime: 'node'`, whose module sets both clocks. */
-  readonly #wallClocks: NativeClocks | PreloadedClocks | undefined;
+  protected readonly clocks: LocalClocks;
+  protected override readonly pauses: Capability = canPause();
   readonly startTimeoutMs?: number;
   readonly #cluster: LocalCluster;
   protected readonly network: LocalNetwork;
   readonly #nodes: Map<string, LocalNode>;
   readonly #released = new Set<string>();
   readonly #strays = new StrayProcesses();
-  #clockSequence = 0;
 
   constructor(options: EnvironmentOptions, { description, nodes, wallClockShim, ...parts }: LocalParts) {
     super();
@@ -154,31 +138,13 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     if (system.setUp !== undefined) this.startTimeoutMs = peers.length * SET_UP_MS;
     this.#nodes = nodes;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost);
-    const access: ClockAccess = {
-      host: (node) => this.node(node).host,
-      listens: (node) => this.listens(node),
-      relaunch: (node) => this.kill(node).then(() => this.restart(node)),
-      askClock: (node) => askClock(system, this.network.address(node)),
-    };
-    const hasShim = system.runtime === 'node';
-    if (wallClockShim === undefined)
-      this.#wallClocks = hasShim ? undefined : new NativeClocks(options, access);
-    else
-      this.#wallClocks = new PreloadedClocks(options, {
-        ...access,
-        shim: wallClockShim,
-        scratch: parts.folders.scratch,
-        logFile: (node) => this.logFile(node),
-        isAwake: (node) => this.node(node).process.running && !this.node(node).process.paused,
-        servers: (node) => this.node(node).servers(),
-      });
-    const hooks: NodeHook[] = [clockHook(this.#wallClocks, this.monotonic)];
+    this.clocks = this.#chooseClocks(options, wallClockShim, parts.folders.scratch);
+    const hooks: NodeHook[] = [clockHook(this.clocks, this.monotonic)];
     this.#cluster = {
       ...parts,
       system,
       runId,
       hooks,
-      hasShim,
       disks: this.disks,
       exits: this.exits,
       markAction: (argv) => {
@@ -195,15 +161,15 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   get hasReplacedClocks(): boolean {
-    return this.#wallClocks?.wasLoaded ?? true;
+    return this.clocks.wasLoaded;
   }
 
   get partialClocks(): string | undefined {
-    return this.#wallClocks instanceof PreloadedClocks ? this.#wallClocks.partialClocks : undefined;
+    return this.clocks instanceof PreloadedClocks ? this.clocks.partialClocks : undefined;
   }
 
   get caveats(): readonly Caveat[] {
-    return this.#wallClocks?.caveats ?? [];
+    return this.clocks.caveats;
   }
 
   get routes(): readonly Route[] {
@@ -223,60 +189,12 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
         if (node !== this.names.at(-1) && portsOf(this.system, node).length > 0)
           await this.#awaitListening(node);
       }
-    await this.#wallClocks?.verify();
-  }
-
-  capability(fault: FaultClass, node?: string): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
-    if (fault === 'pause' && process.platform === 'win32') {
-      return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
-    }
-    if (fault !== 'clock-wall' && fault !== 'clock-monotonic') return { available: true };
-    if (this.#wallClocks !== undefined) return this.#wallClocks.capability(fault, node);
-    // A system with `runtime: 'node'` may still have a service in another language, such as its database.
-    const hasShim = (id: string): boolean => this.node(id).hasLoadedShim;
-    return node === undefined || hasShim(node) || !this.names.some(hasShim)
-      ? { available: true }
-      : { available: false, reason: `the clock of ${node} cannot be set: ${NO_SHIM}` };
-  }
-
-  async kill(node: string): Promise<void> {
-    await this.node(node).kill('crash');
-  }
-
-  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
-    return await this.node(node).end(signal);
-  }
-
-  async restart(node: string): Promise<void> {
-    await this.node(node).start();
+    if ('verify' in this.clocks) await this.clocks.verify();
   }
 
   async replace(node: string): Promise<void> {
-    await this.node(node).end();
+    await this.shutDown(node);
     await this.restart(node);
-  }
-
-  async pause(node: string): Promise<void> {
-    await this.node(node).process.pause();
-    this.#cluster.network.setPaused?.(node, true);
-  }
-
-  async resume(node: string): Promise<void> {
-    this.node(node).process.resume();
-    this.#cluster.network.setPaused?.(node, false);
-  }
-
-  async processes(node: string): Promise<ProcessCount | undefined> {
-    return this.node(node).process.count();
-  }
-
-  async listens(node: string): Promise<boolean> {
-    const { process } = this.node(node);
-    if (portsOf(this.system, node).length === 0) return process.running;
-    // If processes cannot be listed, a server may still be running unnoticed after its command has exited.
-    const mayRun = process.running || process.count() === undefined;
-    return mayRun && (await this.network.listens(node, 'first port'));
   }
 
   actions(node: string): NodeActions {
@@ -288,9 +206,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   }
 
   async probe(link: Link): Promise<boolean | undefined> {
-    const target = this.node(link.to).process;
-    if (!target.running || target.paused) return undefined;
-    return await this.network.probe(link);
+    return this.node(link.to).isAwake ? await this.network.probe(link) : undefined;
   }
 
   async add(node: string, through: readonly string[]): Promise<void> {
@@ -328,45 +244,36 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     return peerAddressOf(this.network.locate({ from: node, to: node }));
   }
 
-  async setClock(node: string, setting: ClockSetting): Promise<void> {
-    if (this.#wallClocks !== undefined) return await this.#wallClocks.set(node, setting);
-    checkClockSetting(setting);
-    const { clockFile, process } = this.node(node);
-    const sinceMs = Date.now();
-    this.#clockSequence += 1;
-    await replaceFile(clockFile, shimSetting(setting, this.#clockSequence, sinceMs));
-    if (!process.running || process.paused) return;
-    await awaitSetting(() => this.readClock(node), setting, sinceMs, CLOCK_MS);
-  }
-
-  async resetClock(node: string): Promise<void> {
-    await this.setClock(node, HOST_CLOCK);
-  }
-
-  async readClock(node: string): Promise<ClockReading> {
-    if (this.#wallClocks !== undefined) return await this.#wallClocks.read(node);
-    const ask = askClock(this.system, this.network.address(node));
-    return await readShimmedClock(ask, () => readTakenSetting(this.node(node).clockFile));
-  }
-
   async setDisk(node: string, fault: DiskFault | null): Promise<void> {
     const { diskFile } = this.node(node);
     if (fault === null) await rm(diskFile, { force: true });
     else await replaceFile(diskFile, JSON.stringify(fault));
   }
 
-  logFile(node: string): string {
-    return this.node(node).logFile;
-  }
-
   protected async stopNodes(): Promise<void> {
     try {
       await this.cpu.stop();
-      await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.kill())]);
+      await Promise.all([this.#strays.kill(), ...[...this.#nodes.values()].map((node) => node.remove())]);
       for (const hook of this.#cluster.hooks.toReversed()) await hook.stop?.();
     } finally {
       await this.network.stop().finally(() => this.disks.remove().then(() => this.#cluster.folders.remove()));
     }
+  }
+
+  #chooseClocks(options: EnvironmentOptions, shim: string | undefined, scratch: string): LocalClocks {
+    const access = {
+      host: (node: string) => this.node(node).host,
+      listens: (node: string) => this.listens(node),
+      relaunch: (node: string) => this.kill(node).then(() => this.restart(node)),
+      askClock: (node: string) => askClock(options.system, this.network.address(node)),
+      clockFile: (node: string) => this.node(node).clockFile,
+      logFile: (node: string) => this.logFile(node),
+      isAwake: (node: string) => this.node(node).isAwake,
+      servers: (node: string) => this.node(node).servers(),
+    };
+    if (options.system.runtime === 'node') return new ShimmedClocks(access);
+    if (shim === undefined) return new NativeClocks(options, access);
+    return new PreloadedClocks(options, { ...access, shim, scratch });
   }
 
   async #awaitListening(node: string): Promise<void> {

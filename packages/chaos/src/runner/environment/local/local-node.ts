@@ -1,12 +1,12 @@
-import { existsSync } from 'node:fs';
 import { appendFile, chmod, chown, mkdir, readdir, rm } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 
 import { ChaosError } from '../../../errors.ts';
-import { HOST_CLOCK, shimEnvironment, shimSetting } from '../controls/clock/clock-control.ts';
+import { shimEnvironment } from '../controls/clock/clock-control.ts';
 import type { DiskHost, NodeDisks } from '../controls/disk/node-disks.ts';
 import { countFiles, emptiedLine } from '../emptied.ts';
-import type { Shutdown, WipeResult } from '../environment.ts';
+import type { EnvironmentNode } from '../environment-node.ts';
+import type { ProcessCount, Shutdown, WipeResult } from '../environment.ts';
 import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
@@ -22,7 +22,6 @@ import type { LocalNetwork } from './local-network.ts';
 import type { NodeFolders } from './node-folders.ts';
 import type { HookedNode, NodeHook } from './node-hook.ts';
 import { findHolders } from './node-sockets.ts';
-import { replaceFile } from './replace-file.ts';
 import { restrictingOption } from './restricting-option.ts';
 
 /** What all nodes of a local cluster share. */
@@ -37,11 +36,6 @@ export interface LocalCluster {
   readonly hooks: readonly NodeHook[];
   /** The modules that a Node.js program loads first. */
   readonly preloads: readonly string[];
-  /**
-   * Whether the first of `preloads` is the shim that replaces the clocks. The shim does nothing unless it is given a
-   * settings file.
-   */
-  readonly hasShim: boolean;
   /** Marks the programs of `actions`, so that they end with the run. */
   readonly markAction: Shell;
   /** Aborted when the environment stops; no node starts afterwards. */
@@ -59,7 +53,7 @@ export interface Membership {
  * A node name with its files and its process. These are kept when the node is replaced by a new node with the same
  * name.
  */
-export class LocalNode implements HookedNode {
+export class LocalNode implements EnvironmentNode, HookedNode {
   readonly id: string;
   readonly process: NodeProcess;
   readonly host: NodeHost;
@@ -123,9 +117,9 @@ export class LocalNode implements HookedNode {
     return nodeActions((argv) => this.#cluster.markAction(this.#enter(argv)), this.dataDir);
   }
 
-  /** Whether a process of the node has loaded the module that a system with `runtime: 'node'` gets. */
-  get hasLoadedShim(): boolean {
-    return existsSync(`${this.clockFile}.taken`);
+  /** Whether it runs and is not paused. */
+  get isAwake(): boolean {
+    return this.process.running && !this.process.paused;
   }
 
   /**
@@ -145,12 +139,16 @@ export class LocalNode implements HookedNode {
   }
 
   /** Sets the node up first if it has no data. */
-  async start(): Promise<void> {
+  async restart(): Promise<void> {
     await (this.#starting ??= this.#start().finally(() => (this.#starting = undefined)));
   }
 
-  /** SIGKILL. */
-  async kill(how: 'kill' | 'crash' = 'kill'): Promise<void> {
+  async kill(): Promise<void> {
+    await this.remove('crash');
+  }
+
+  /** SIGKILL. With `crash`, the node is caught in the middle of its work, as a fault needs it. */
+  async remove(how: 'kill' | 'crash' = 'kill'): Promise<void> {
     await this.#servers.finish();
     await this.#cluster.disks.thaw(this.id);
     await this.process[how]();
@@ -159,7 +157,7 @@ export class LocalNode implements HookedNode {
     await this.#cluster.network.setRunning(this.id, false);
   }
 
-  async end(signal?: AbortSignal): Promise<Shutdown> {
+  async shutDown(signal?: AbortSignal): Promise<Shutdown> {
     await this.#servers.finish();
     const shutdown = await this.process.end(stopSettingsOf(this.#cluster.system), signal);
     this.#servers.cancel();
@@ -167,8 +165,30 @@ export class LocalNode implements HookedNode {
     return shutdown;
   }
 
+  async pause(): Promise<void> {
+    await this.process.pause();
+    this.#cluster.network.setPaused?.(this.id, true);
+  }
+
+  async resume(): Promise<void> {
+    this.process.resume();
+    this.#cluster.network.setPaused?.(this.id, false);
+  }
+
+  async processes(): Promise<ProcessCount | undefined> {
+    return this.process.count();
+  }
+
+  async listens(): Promise<boolean> {
+    const { system, network } = this.#cluster;
+    if (portsOf(system, this.id).length === 0) return this.process.running;
+    // If processes cannot be listed, a server may still be running unnoticed after its command has exited.
+    const mayRun = this.process.running || this.process.count() === undefined;
+    return mayRun && (await network.listens(this.id, 'first port'));
+  }
+
   async empty(): Promise<WipeResult> {
-    await this.kill();
+    await this.remove();
     await this.#readyDataDir();
     const before = await countFiles(this.dataDir);
     // The folder itself may be a mount point.
@@ -217,9 +237,7 @@ export class LocalNode implements HookedNode {
   }
 
   async #prepare(): Promise<void> {
-    const { hooks, system, user, hasShim } = this.#cluster;
-    // The module confirms each setting, so this one shows which nodes load it.
-    if (hasShim) await replaceFile(this.clockFile, shimSetting(HOST_CLOCK, 0, 0));
+    const { hooks, system, user } = this.#cluster;
     for (const hook of hooks) await hook.prepare?.(this);
     // PostgreSQL refuses a data directory that others can read.
     if (system.ports !== undefined) await chmod(this.dataDir, 0o700);
@@ -290,11 +308,11 @@ export class LocalNode implements HookedNode {
   }
 
   #variables(): Readonly<Record<string, string>> {
-    const { system, network, preloads, hasShim } = this.#cluster;
+    const { system, network, preloads } = this.#cluster;
     const [shim, ...more] = preloads;
     if (system.runtime !== 'node' || shim === undefined) return network.variables(this.id);
     return {
-      ...shimEnvironment(hasShim ? this.clockFile : '', shim, more),
+      ...shimEnvironment(this.clockFile, shim, more),
       ...network.variables(this.id),
       CHAOS_DISK_FILE: this.diskFile,
     };

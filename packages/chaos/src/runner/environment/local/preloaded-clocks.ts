@@ -17,6 +17,7 @@ import { ClockObstacles } from '../controls/clock/clock-obstacles.ts';
 import { programObstacle } from '../controls/clock/faketime-obstacle.ts';
 import { INSTALL_LIBFAKETIME } from '../controls/clock/faketime.ts';
 import { PORTLESS_START_MS, START_MS, type ClockAccess } from '../controls/clock/native-clocks.ts';
+import type { NodeClocks } from '../controls/clock/node-clocks.ts';
 import type { Capability, Caveat, ClockReading, ClockSetting, EnvironmentOptions } from '../environment.ts';
 import { portsOf } from '../node-context.ts';
 import { readEnd } from '../process/exits/log-tail.ts';
@@ -60,7 +61,7 @@ const PARTIAL_REMEDY =
   `Otherwise ${process.platform === 'linux' ? 'run' : 'run the test on Linux, after'} ${INSTALL_LIBFAKETIME}.`;
 
 /** The environment adds `variables` to each command, and calls `verify` once all nodes were started. */
-export class PreloadedClocks {
+export class PreloadedClocks implements NodeClocks {
   /**
    * Always empty: a system that cannot run with the module just has no clock faults, as it would without the module.
    */

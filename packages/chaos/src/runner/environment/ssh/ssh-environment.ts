@@ -10,7 +10,7 @@ import { pauseFor } from '../../../util/pause-for.ts';
 import { poll } from '../../../util/retry.ts';
 import { BaseEnvironment } from '../base-environment.ts';
 import { temporaryFolder, type TemporaryFolder } from '../process/cleanup/temporary-folder.ts';
-import { askClock, HOST_CLOCK } from '../controls/clock/clock-control.ts';
+import { askClock } from '../controls/clock/clock-control.ts';
 import { NativeClocks } from '../controls/clock/native-clocks.ts';
 import { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
 import { cgroupLimiter } from '../controls/cpu/cgroup-limiter.ts';
@@ -18,26 +18,18 @@ import { NodeCpus } from '../controls/cpu/node-cpus.ts';
 import { NodeDisks, type DiskHost } from '../controls/disk/node-disks.ts';
 import type {
   Bypass,
-  Capability,
   Caveat,
-  ClockReading,
-  ClockSetting,
   Environment,
   EnvironmentOptions,
-  FaultClass,
   Link,
   NodeAddress,
-  ProcessCount,
   ProcessStatus,
-  Shutdown,
 } from '../environment.ts';
-import { ServerWatch } from '../process/exits/server-watch.ts';
 import { PacketNetwork } from '../controls/network/packet-network.ts';
 import { settleAll } from '../controls/network/settle-all.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { setUpNode } from '../node-actions.ts';
 import { clientUrlOf, locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
-import { stopSettingsOf } from '../stop-settings.ts';
 import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest } from '../system.ts';
 import { findSecondNetwork, type Machine } from './second-network.ts';
 import { SshNode } from './ssh-node.ts';
@@ -78,10 +70,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   readonly #nodes: readonly SshNode[];
   readonly #sshPorts: number[] = [];
   protected readonly network = new PacketNetwork({ sparedPorts: this.#sshPorts });
-  readonly #servers: ReadonlyMap<string, ServerWatch>;
-  readonly #clocks: NativeClocks;
-  /** The nodes that are killed or paused. */
-  readonly #silent = new Set<string>();
+  protected readonly clocks: NativeClocks;
   #started: Promise<void> | undefined;
 
   constructor(options: SshEnvironmentOptions, sockets: TemporaryFolder) {
@@ -93,19 +82,21 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     this.disks = new NodeDisks(options, (id) => diskHostOf(this.node(id)));
     this.#runId = runId;
     this.#sockets = sockets;
+    this.clocks = new NativeClocks(options, {
+      host: (id) => this.node(id).host,
+      listens: (id) => this.listens(id),
+      relaunch: (id) => this.kill(id).then(() => this.restart(id)),
+      askClock: (id) => askClock(system, this.#addressOf(this.node(id))),
+    });
+    const { network, disks, clocks, monotonic, exits, stopped } = this;
+    const commandOf = (node: SshNode): NodeCommand => this.#commandOf(node);
+    const cluster = { ssh, system, network, disks, clocks, monotonic, exits, stopped, commandOf };
     this.#nodes = nodes.map((id, index) => {
       const files = {
         socket: join(sockets.path, String(index)),
         logFile: join(directory, 'logs', `${id}.log`),
       };
-      return new SshNode({ id, host: ssh.hosts[index] as string, ssh, system, ...files });
-    });
-    this.#servers = new Map(this.#nodes.map((node) => [node.id, this.#watchOf(node)]));
-    this.#clocks = new NativeClocks(options, {
-      host: (id) => this.node(id).host,
-      listens: (id) => this.listens(id),
-      relaunch: (id) => this.kill(id).then(() => this.restart(id)),
-      askClock: (id) => askClock(system, this.#addressOf(this.node(id))),
+      return new SshNode({ id, host: ssh.hosts[index] as string, ...files, ...cluster });
     });
   }
 
@@ -118,79 +109,15 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   }
 
   get hasReplacedClocks(): boolean {
-    return this.#clocks.wasLoaded;
+    return this.clocks.wasLoaded;
   }
 
   get caveats(): readonly Caveat[] {
-    return this.#clocks.caveats;
-  }
-
-  capability(fault: FaultClass, node?: string): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
-    return fault === 'kill' || fault === 'pause' ? { available: true } : this.#clocks.capability(fault, node);
-  }
-
-  async kill(node: string): Promise<void> {
-    this.#silent.add(node);
-    await this.#servers.get(node)?.finish();
-    await this.disks.thaw(node);
-    await this.node(node).signal('destroy');
-  }
-
-  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
-    const { stopSignal, stopGraceMs } = stopSettingsOf(this.system);
-    this.#silent.add(node);
-    await this.#servers.get(node)?.finish();
-    await this.node(node).signal('send', stopSignal.slice('SIG'.length));
-    const hasEnded = await poll(async () => !(await this.fate(node)).runs, {
-      timeoutMs: stopGraceMs,
-      intervalMs: 100,
-      signal,
-    });
-    await this.kill(node);
-    return { wasKilled: hasEnded !== true };
-  }
-
-  async restart(id: string): Promise<void> {
-    const node = this.node(id);
-    if ((await this.fate(id)).runs) return;
-    await this.#servers.get(id)?.finish();
-    const command = this.#commandOf(node);
-    await this.#clocks.prepare(id, () => command);
-    await this.monotonic.beforeStart(id);
-    this.stopped.throwIfAborted();
-    await node.start(
-      command,
-      (argv) => this.#clocks.wrap(id, argv),
-      (argv) => this.monotonic.wrap(id, argv),
-    );
-    this.#silent.delete(id);
-    if (!this.stopped.aborted) this.#servers.get(id)?.begin();
-  }
-
-  async pause(node: string): Promise<void> {
-    this.#silent.add(node);
-    await this.node(node).signal('pause');
-  }
-
-  async resume(node: string): Promise<void> {
-    await this.node(node).signal('resume');
-    this.#silent.delete(node);
-  }
-
-  async processes(node: string): Promise<ProcessCount> {
-    return await this.node(node).count();
+    return this.clocks.caveats;
   }
 
   async fate(node: string): Promise<ProcessStatus> {
-    const { running, stopped } = await this.processes(node);
-    return { runs: running + stopped > 0 };
-  }
-
-  async listens(node: string): Promise<boolean> {
-    const [first] = portsOf(this.system, node);
-    if (first === undefined) return (await this.fate(node)).runs;
-    return await this.network.listens(this.node(node).id, first);
+    return { runs: await this.node(node).runs() };
   }
 
   actions(node: string): NodeActions {
@@ -218,23 +145,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   }
 
   async probe(link: Link): Promise<boolean | undefined> {
-    return this.#silent.has(link.to) ? undefined : await this.network.probe(link);
-  }
-
-  async setClock(node: string, setting: ClockSetting): Promise<void> {
-    await this.#clocks.set(node, setting);
-  }
-
-  async resetClock(node: string): Promise<void> {
-    await this.setClock(node, HOST_CLOCK);
-  }
-
-  async readClock(node: string): Promise<ClockReading> {
-    return await this.#clocks.read(node);
-  }
-
-  logFile(node: string): string {
-    return this.node(node).logFile;
+    return this.node(link.to).isSilent ? undefined : await this.network.probe(link);
   }
 
   async readLog(node: string): Promise<string> {
@@ -255,38 +166,22 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     void this.#followLogs();
     if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
     else for (const node of this.#nodes) await this.#setUpAndStart(node);
-    await this.#clocks.verify();
+    await this.clocks.verify();
   }
 
   /** Throws `environment_failed` if a connection was lost during the run. */
   protected async stopNodes(): Promise<void> {
-    await Promise.all([...this.#servers.values()].map((watch) => watch.finish()));
+    await Promise.all(this.#nodes.map(({ servers }) => servers.finish()));
     await this.cpu.stop();
     await this.disks.thaw();
     const connected = this.#nodes.filter(({ connection }) => connection.isOpen);
     await Promise.allSettled(connected.map((node) => node.signal('destroy').finally(() => node.fetchLog())));
-    await Promise.allSettled([this.#clocks.stop(), this.network.clear(), this.disks.remove()]);
+    await Promise.allSettled([this.clocks.stop(), this.network.clear(), this.disks.remove()]);
     try {
       await settleAll(this.#nodes.map(({ connection }) => connection.close()));
     } finally {
       await this.#sockets.remove();
     }
-  }
-
-  /**
-   * A node is detached from the connection that started it. Its exit is therefore found by polling, and its exit code
-   * is unknown.
-   */
-  #watchOf(node: SshNode): ServerWatch {
-    const ports = tcpPortsOf(this.system, node.id).map(({ port }) => port);
-    const watched = {
-      id: node.id,
-      listeners: () => this.network.listeners(node.id, ports),
-      pids: () => node.host.pids(),
-      isCommandWatched: () => false,
-      log: () => node.fetchLog().then(() => node.logTail.take()),
-    };
-    return new ServerWatch(watched, this.exits);
   }
 
   #checkAddresses(): void {

@@ -3,13 +3,23 @@ import { closeSync, fstatSync, openSync } from 'node:fs';
 import { isIPv4 } from 'node:net';
 
 import { ChaosError } from '../../../errors.ts';
+import { poll } from '../../../util/retry.ts';
 import { checkRequirements } from '../check-requirements.ts';
-import type { ProcessCount } from '../environment.ts';
+import type { NativeClocks } from '../controls/clock/native-clocks.ts';
+import type { TimeNamespaces } from '../controls/clock/time-namespaces.ts';
+import type { NodeDisks } from '../controls/disk/node-disks.ts';
+import type { PacketNetwork } from '../controls/network/packet-network.ts';
+import type { EnvironmentNode } from '../environment-node.ts';
+import type { ProcessCount, Shutdown } from '../environment.ts';
 import { nodeActions } from '../node-actions.ts';
+import { portsOf, tcpPortsOf } from '../node-context.ts';
 import { Child } from '../process/child.ts';
+import type { ExitReporter } from '../process/exits/exit-reporter.ts';
 import { LogTail } from '../process/exits/log-tail.ts';
+import { ServerWatch } from '../process/exits/server-watch.ts';
 import { markerAssignment, newMarker } from '../process/marker.ts';
 import { LOCAL_SHELL, runIn, type NodeHost, type Shell } from '../shell.ts';
+import { stopSettingsOf } from '../stop-settings.ts';
 import { asUser, lookUpUser, type SystemUser } from '../system-user.ts';
 import type { NodeActions, NodeCommand, SystemUnderTest } from '../system.ts';
 import { DETACH, FOLLOW, processCommand } from './remote-scripts.ts';
@@ -25,6 +35,14 @@ export interface SshNodePlan {
   /** Paths on this computer. */
   readonly socket: string;
   readonly logFile: string;
+  readonly network: PacketNetwork;
+  readonly disks: NodeDisks;
+  readonly clocks: NativeClocks;
+  readonly monotonic: TimeNamespaces;
+  readonly exits: ExitReporter;
+  /** Aborted when the environment stops; no node starts afterwards. */
+  readonly stopped: AbortSignal;
+  commandOf(node: SshNode): NodeCommand;
 }
 
 /** PostgreSQL refuses a data directory that others can read. A program that logs to /dev/stderr reopens its log. */
@@ -32,12 +50,19 @@ const MAKE_FILES = 'set -e; mkdir -p "$1"; chmod 700 "$1"; : >>"$2"; chown "$3" 
 const FIND_PROGRAM = 'cd "$1" && { command -v -- "$2" || true; }';
 
 /** A node on a machine of its own: its files, its processes and its log. */
-export class SshNode {
+export class SshNode implements EnvironmentNode {
   readonly id: string;
   readonly hostName: string;
   readonly logFile: string;
   readonly logTail: LogTail;
   readonly connection: SshConnection;
+  /**
+   * A node is detached from the connection that started it. Its exit is therefore found by polling, and its exit code
+   * is unknown.
+   */
+  readonly servers: ServerWatch;
+  /** Whether it is killed or paused. */
+  isSilent = false;
   /** Where clients reach it; known after {@link SshNode.connect}. */
   clientHost: string;
   readonly #plan: SshNodePlan;
@@ -61,6 +86,15 @@ export class SshNode {
     this.logTail = new LogTail(logFile);
     this.clientHost = host.replace(/.*@/, '');
     this.connection = new SshConnection({ host, ssh, socket, markers: [this.#marker, this.#actionMarker] });
+    const ports = tcpPortsOf(plan.system, id).map(({ port }) => port);
+    const watched = {
+      id,
+      listeners: () => plan.network.listeners(id, ports),
+      pids: () => this.host.pids(),
+      isCommandWatched: () => false,
+      log: () => this.fetchLog().then(() => this.logTail.take()),
+    };
+    this.servers = new ServerWatch(watched, plan.exits);
   }
 
   /** Where it listens, and where the other nodes reach it. */
@@ -116,11 +150,58 @@ export class SshNode {
     this.#dataDir = dataDir;
   }
 
-  /**
-   * Resolves when the process exists. `inside` is a wrapper for the command that runs as the system's user, and
-   * `outside` is a wrapper that runs as root.
-   */
-  async start({ argv, env = {} }: NodeCommand, inside: Shell, outside: Shell): Promise<void> {
+  async kill(): Promise<void> {
+    this.isSilent = true;
+    await this.servers.finish();
+    await this.#plan.disks.thaw(this.id);
+    await this.signal('destroy');
+  }
+
+  async shutDown(signal?: AbortSignal): Promise<Shutdown> {
+    const { stopSignal, stopGraceMs: timeoutMs } = stopSettingsOf(this.#plan.system);
+    this.isSilent = true;
+    await this.servers.finish();
+    await this.signal('send', stopSignal.slice('SIG'.length));
+    const hasEnded = await poll(async () => !(await this.runs()), { timeoutMs, intervalMs: 100, signal });
+    await this.kill();
+    return { wasKilled: hasEnded !== true };
+  }
+
+  async restart(): Promise<void> {
+    const { id, clocks, monotonic, stopped } = this.#plan;
+    if (await this.runs()) return;
+    await this.servers.finish();
+    const command = this.#plan.commandOf(this);
+    await clocks.prepare(id, () => command);
+    await monotonic.beforeStart(id);
+    stopped.throwIfAborted();
+    await this.#launch(command);
+    this.isSilent = false;
+    if (!stopped.aborted) this.servers.begin();
+  }
+
+  async pause(): Promise<void> {
+    this.isSilent = true;
+    await this.signal('pause');
+  }
+
+  async resume(): Promise<void> {
+    await this.signal('resume');
+    this.isSilent = false;
+  }
+
+  async runs(): Promise<boolean> {
+    return (await this.#members()).length > 0;
+  }
+
+  async listens(): Promise<boolean> {
+    const [first] = portsOf(this.#plan.system, this.id);
+    return await (first === undefined ? this.runs() : this.#plan.network.listens(this.id, first));
+  }
+
+  /** Resolves when the process exists. */
+  async #launch({ argv, env = {} }: NodeCommand): Promise<void> {
+    const { id, clocks, monotonic } = this.#plan;
     const { shell } = this.connection;
     const variables = ['env', '--', ...Object.entries(env).map((pair) => pair.join('='))];
     const [program = ''] = argv;
@@ -142,7 +223,8 @@ export class SshNode {
     // Fetch all output of the previous start first, so that it is skipped in later quotes.
     await this.fetchLog();
     this.logTail.skip();
-    const command = outside(this.#asUser([...variables, ...inside(argv)]));
+    // Only root can enter a time namespace, and only the system's own program loads libfaketime.
+    const command = monotonic.wrap(id, this.#asUser([...variables, ...clocks.wrap(id, argv)]));
     await runIn(
       shell,
       marked(this.#marker, ['sh', '-c', DETACH, 'sh', this.#dataDir, this.remoteLog, ...command]),
@@ -153,7 +235,7 @@ export class SshNode {
     await runIn(this.connection.shell, [...processCommand(action, this.#marker), ...args]);
   }
 
-  async count(): Promise<ProcessCount> {
+  async processes(): Promise<ProcessCount> {
     const members = await this.#members();
     const stopped = members.filter(({ state }) => 'Tt'.includes(state)).length;
     return { running: members.length - stopped, stopped };

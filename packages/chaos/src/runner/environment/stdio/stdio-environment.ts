@@ -4,24 +4,22 @@ import { ChaosError, messageOf } from '../../../errors.ts';
 import { quote } from '../../../util/quote.ts';
 import { warn } from '../../../util/unknown-names.ts';
 import { BaseEnvironment } from '../base-environment.ts';
+import { noClocks, type NodeClocks } from '../controls/clock/node-clocks.ts';
 import type {
   Capability,
   Caveat,
   Environment,
   EnvironmentOptions,
-  FaultClass,
   Link,
   NodeAddress,
-  ProcessCount,
   ProcessStatus,
-  Shutdown,
 } from '../environment.ts';
 import { NodeFolders } from '../local/node-folders.ts';
 import type { Body, Channel, MessageRelay, Mistake, RelayObserver } from '../message-relay.ts';
+import { canPause } from '../process/can-pause.ts';
 import type { ChildEnd } from '../process/child.ts';
 import { describeExit } from '../process/exits/exit-reporter.ts';
 import { readLastLines } from '../process/exits/log-tail.ts';
-import { WINDOWS_REMEDY } from '../shell.ts';
 import type { SystemUnderTest } from '../system.ts';
 import { ClientChannel } from './client-channel.ts';
 import { LeaderGuess } from './leader-guess.ts';
@@ -74,6 +72,8 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   readonly relay: MessageRelay;
   readonly startTimeoutMs: number;
   protected readonly network: MessageLinks;
+  protected readonly clocks: NodeClocks = noClocks(NO_CLOCKS);
+  protected override readonly pauses: Capability = canPause();
   readonly #options: StdioOptions;
   readonly #folders: NodeFolders;
   readonly #nodes = new Map<string, StdioNode>();
@@ -111,6 +111,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     };
     const events: NodeEvents = {
       onLines: (node, lines) => this.#router.receive(node, lines),
+      onEnding: ({ id }) => this.#starts.get(id)?.end.abort(),
       onExit: (node, end) => this.#onExit(node, end),
     };
     for (const id of nodes) this.#nodes.set(id, new StdioNode(id, argv, folders, events));
@@ -133,71 +134,22 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     return texts.flatMap((text) => (typeof text === 'string' ? { text, doubts: 'nothing' } : []));
   }
 
-  capability(fault: FaultClass): Capability {
-    if (fault === 'clock-wall' || fault === 'clock-monotonic') return { available: false, reason: NO_CLOCKS };
-    if (fault === 'pause' && process.platform === 'win32')
-      return { available: false, reason: `Windows has no SIGSTOP; ${WINDOWS_REMEDY}` };
-    return { available: true };
-  }
-
-  async kill(id: string): Promise<void> {
-    this.#starts.get(id)?.end.abort();
-    await this.node(id).kill();
-  }
-
-  async shutDown(id: string, signal?: AbortSignal): Promise<Shutdown> {
-    this.#starts.get(id)?.end.abort();
-    return await this.node(id).shutDown(signal);
-  }
-
-  async restart(id: string): Promise<void> {
+  override async restart(id: string): Promise<void> {
     const node = this.node(id);
     if (node.runs) return;
     this.stopped.throwIfAborted();
-    await node.start();
+    await node.restart();
     // A failure is ignored here. An exit or a mistake has already been reported by then, and the run keeps waiting for
     // a node that stays silent.
     this.#initialize(node).catch(() => undefined);
-  }
-
-  async pause(id: string): Promise<void> {
-    await this.node(id).process.pause();
-  }
-
-  async resume(id: string): Promise<void> {
-    this.node(id).process.resume();
-  }
-
-  async processes(id: string): Promise<ProcessCount | undefined> {
-    return this.node(id).process.count();
   }
 
   async fate(id: string): Promise<ProcessStatus> {
     return { runs: this.node(id).runs };
   }
 
-  async listens(id: string): Promise<boolean> {
-    return this.node(id).isReady;
-  }
-
   async probe(link: Link): Promise<boolean> {
     return !this.network.isCut(link);
-  }
-
-  setClock(): Promise<never> {
-    return Promise.reject(new ChaosError('fault_unsupported', NO_CLOCKS));
-  }
-
-  resetClock(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  readClock(): Promise<never> {
-    return this.setClock();
-  }
-
-  logFile(id: string): string {
-    return this.node(id).log.path;
   }
 
   protected findNode(id: string): StdioNode | undefined {
@@ -213,7 +165,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
     }, POLL_MS);
     this.#options.onWaiting?.('the nodes to answer init, and to flush their output');
     // A message to a node whose process does not exist yet would be lost.
-    const spawned = Promise.all(nodes.map((node) => node.start()));
+    const spawned = Promise.all(nodes.map((node) => node.restart()));
     await Promise.all(nodes.map((node) => this.#initialize(node, spawned)));
     this.#started = { at: this.#now(), outputs: this.#router.outputs };
   }

@@ -3,7 +3,8 @@ import { join } from 'node:path';
 
 import { awaitWithin } from '../../../util/deadline.ts';
 import { quote } from '../../../util/quote.ts';
-import type { Shutdown } from '../environment.ts';
+import type { EnvironmentNode } from '../environment-node.ts';
+import type { ProcessCount, Shutdown } from '../environment.ts';
 import type { NodeFolders } from '../local/node-folders.ts';
 import type { Child, ChildEnd } from '../process/child.ts';
 import { NodeProcess } from '../process/node-process.ts';
@@ -17,12 +18,14 @@ const LAST_OUTPUT_MS = 1000;
 
 export interface NodeEvents {
   onLines(node: StdioNode, lines: readonly string[]): void;
+  /** The runner is about to kill or stop the node. */
+  onEnding(node: StdioNode): void;
   /** The node has ended by itself. */
   onExit(node: StdioNode, end: ChildEnd): void;
 }
 
 /** A process that reads and prints lines. Its working directory is its data folder. */
-export class StdioNode {
+export class StdioNode implements EnvironmentNode {
   readonly id: string;
   readonly process: NodeProcess;
   readonly log: NodeLog;
@@ -63,6 +66,10 @@ export class StdioNode {
     return this.#child !== undefined;
   }
 
+  get logFile(): string {
+    return this.log.path;
+  }
+
   /** How much input waits for it. */
   get backlog(): number {
     return (this.#child?.process.stdin?.writableLength ?? 0) + this.#input.length + (this.#held?.length ?? 0);
@@ -75,23 +82,41 @@ export class StdioNode {
     this.longestLagMs = Math.max(this.longestLagMs, nowMs - (this.#lagsSinceMs ?? nowMs));
   }
 
-  async start(): Promise<void> {
+  async restart(): Promise<void> {
     // Synchronous, so that a kill which follows at once finds the process.
     mkdirSync(this.#dataDir, { recursive: true });
     await this.process.start();
   }
 
   async kill(): Promise<void> {
+    this.#events.onEnding(this);
     this.#isEnding = true;
     await this.process.kill();
     this.#detach();
   }
 
   async shutDown(signal?: AbortSignal): Promise<Shutdown> {
+    this.#events.onEnding(this);
     this.#isEnding = true;
     const shutdown = await this.process.end(undefined, signal);
     this.#detach();
     return shutdown;
+  }
+
+  async pause(): Promise<void> {
+    await this.process.pause();
+  }
+
+  async resume(): Promise<void> {
+    this.process.resume();
+  }
+
+  async processes(): Promise<ProcessCount | undefined> {
+    return this.process.count();
+  }
+
+  async listens(): Promise<boolean> {
+    return this.isReady;
   }
 
   /** Returns false if the line is lost. */

@@ -40,6 +40,7 @@ import { ChaosError, messageOf } from '../../../../errors.ts';
 import { parseDefinition } from '../../../../util/parse-definition.ts';
 import { warn } from '../../../../util/unknown-names.ts';
 import { BaseEnvironment } from '../../base-environment.ts';
+import { noClocks, type NodeClocks } from '../../controls/clock/node-clocks.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks, type DiskHost } from '../../controls/disk/node-disks.ts';
@@ -48,14 +49,11 @@ import type { TrafficControl } from '../../controls/network/traffic.ts';
 import type {
   AddressChange,
   Bypass,
-  Capability,
   Caveat,
   Environment,
-  FaultClass,
   Link,
   NodeAddress,
   NodeExit,
-  ProcessCount,
   Route,
   Shutdown,
 } from '../../environment.ts';
@@ -170,6 +168,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   readonly #parts: Parts;
   readonly #project: ComposeProject;
   protected readonly network = new PacketNetwork();
+  protected readonly clocks: NodeClocks = noClocks(NO_CLOCKS);
   /** Keyed by text, so that each caveat is reported once. */
   readonly #caveats = new Map<string, Caveat>();
   #reportLastExits = (): Promise<void> => Promise.resolve();
@@ -242,42 +241,28 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     super.watchExits((exit) => listener(exit.isOfOtherService === true ? exit : this.#outages.explain(exit)));
   }
 
-  capability(fault: FaultClass): Capability {
-    if (fault === 'partition' || fault === 'one-way-partition') return this.network.capability;
-    return fault === 'kill' || fault === 'pause'
-      ? { available: true }
-      : { available: false, reason: NO_CLOCKS };
-  }
-
-  async kill(node: string): Promise<void> {
+  // The faults on processes also involve `#restarts`, because the restart of one node may wait for another.
+  override async kill(node: string): Promise<void> {
     this.#restarts.takeDown(this.node(node).id);
     await this.disks.thaw(node);
-    await this.node(node).kill();
+    await super.kill(node);
   }
 
-  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
+  override async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
     this.#restarts.takeDown(this.node(node).id);
-    return await this.node(node).shutDown(signal);
+    return await super.shutDown(node, signal);
   }
 
-  async restart(node: string): Promise<void> {
+  override async restart(node: string): Promise<void> {
     await this.#restarts.restart(this.node(node));
   }
 
-  async pause(node: string): Promise<void> {
+  override async pause(node: string): Promise<void> {
     await this.#restarts.pause(this.node(node));
   }
 
-  async resume(node: string): Promise<void> {
+  override async resume(node: string): Promise<void> {
     await this.#restarts.resume(this.node(node));
-  }
-
-  async processes(node: string): Promise<ProcessCount> {
-    return await this.node(node).processes();
-  }
-
-  async listens(node: string): Promise<boolean> {
-    return await this.node(node).listens();
   }
 
   async isHealthy(node: string): Promise<boolean> {
@@ -318,19 +303,8 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     return await this.network.probe(link);
   }
 
-  setClock(): Promise<never> {
-    return Promise.reject(new ChaosError('fault_unsupported', NO_CLOCKS));
-  }
-
-  resetClock(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  readClock(): Promise<never> {
-    return this.setClock();
-  }
-
-  logFile(service: string): string {
+  /** Services that are not nodes have logs too. */
+  override logFile(service: string): string {
     return join(this.#parts.directory, 'logs', `${service}.log`);
   }
 
@@ -364,7 +338,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     this.#reportLastExits = watchServiceExits(others, this.exits, this.#outages);
     const parts = { ...this.#parts, addresses: this.#addresses, containers, holders };
     const watchers = { network: this.network, exits: this.exits, outages: this.#outages };
-    const nodes = [...ports.keys()].map((id) => createNode(id, parts, watchers));
+    const nodes = [...ports.keys()].map((id) =>
+      createNode(id, parts, { ...watchers, logFile: this.logFile(id) }),
+    );
     this.#nodes = await Promise.all(nodes);
     this.routes = this.#nodes.flatMap((node) => this.#routesOf(node));
     await this.network.attach(this.#nodes.map(({ host }) => host));

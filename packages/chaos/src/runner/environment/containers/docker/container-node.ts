@@ -4,6 +4,7 @@ import { ChaosError } from '../../../../errors.ts';
 import type { DiskHost, NodeDisks } from '../../controls/disk/node-disks.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { emptiedLine } from '../../emptied.ts';
+import type { EnvironmentNode } from '../../environment-node.ts';
 import type { ProcessCount, ProcessStatus, Shutdown, WipeResult } from '../../environment.ts';
 import { nodeActions } from '../../node-actions.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
@@ -34,8 +35,8 @@ export interface ContainerPlan {
   readonly runId: string;
   readonly image: string;
   readonly isPodman: boolean;
-  /** Default: that of the image. */
-  readonly stopSignal: string | undefined;
+  /** The default signal is that of the image. */
+  readonly stop: Partial<StopSettings>;
   readonly spec: ContainerSpec;
   readonly command: NodeCommand;
   /** The port of this computer at which clients reach it. */
@@ -67,7 +68,7 @@ export interface ContainerPlan {
 }
 
 /** One node in a container, with the agent that injects faults from inside. */
-export class ContainerNode {
+export class ContainerNode implements EnvironmentNode {
   readonly id: string;
   readonly address: string;
   readonly hostPort: number;
@@ -165,13 +166,13 @@ export class ContainerNode {
 
   /** `more`: further flags. */
   async #create(name: string, more: readonly string[]): Promise<void> {
-    const { image, spec, command, clock, clockFolder } = this.#plan;
+    const { image, spec, command, clock, clockFolder, stop } = this.#plan;
     const [program = 'node', ...args] = command.argv;
     const variables = Object.entries(await variablesWith(clock, image, command.env));
     const rest = [
       ...variables.flatMap(([key, value]) => ['--env', `${key}=${value}`]),
       ...(spec.folder === undefined ? [] : ['--volume', `${spec.folder.here}:${spec.folder.there}:ro`]),
-      ...(this.#plan.stopSignal === undefined ? [] : ['--stop-signal', this.#plan.stopSignal]),
+      ...(stop.stopSignal === undefined ? [] : ['--stop-signal', stop.stopSignal]),
       ...more,
       ...['--entrypoint', program, image, ...args],
     ];
@@ -217,7 +218,7 @@ export class ContainerNode {
     this.#plan = { ...this.#plan, hasRenamedLibrary: true };
     await this.kill();
     await installClockFiles(this.#plan.clock, this.#plan.clockFolder, this.name, true);
-    await this.start();
+    await this.restart();
   }
 
   /**
@@ -225,7 +226,7 @@ export class ContainerNode {
    * ContainerNode.status} distinguishes the two cases. Pass false for `attaches` if the caller attaches the node to the
    * packet network itself.
    */
-  async start(attaches = true): Promise<void> {
+  async restart(attaches = true): Promise<void> {
     if (this.running) return;
     await this.#reporting;
     await this.container.exits.begin();
@@ -274,12 +275,12 @@ export class ContainerNode {
     if (!(await this.container.kill())) await this.container.exits.update();
   }
 
-  async shutDown(system: Partial<StopSettings>, signal?: AbortSignal): Promise<Shutdown> {
+  async shutDown(signal?: AbortSignal): Promise<Shutdown> {
     if (!this.#isStarted) return { wasKilled: false };
     this.#isStarted = false;
     await this.#detach();
     await this.container.exits.update();
-    return await this.container.stop(stopSettingsOf(system).stopGraceMs, signal);
+    return await this.container.stop(stopSettingsOf(this.#plan.stop).stopGraceMs, signal);
   }
 
   /** Prepares for the end of the container. */
@@ -308,6 +309,10 @@ export class ContainerNode {
     if ((await this.container.state()).runs)
       throw new ChaosError('environment_failed', `the processes of ${this.id} cannot be listed`);
     return { running: 0, stopped: 0 };
+  }
+
+  async listens(): Promise<boolean> {
+    return await this.#plan.packets.listens(this.id, { port: this.#plan.spec.clientPort, protocol: 'tcp' });
   }
 
   /** Kills it, and deletes what it stored. */
@@ -341,7 +346,7 @@ export class ContainerNode {
     await docker(['stop', '--time', String(END_SECONDS), this.name]);
     await docker(['rename', this.name, former]);
     await docker(['rename', next, this.name]);
-    await this.start();
+    await this.restart();
     await saveLogs(former, this.logFile, { since: this.#savedUntil, now: this.#plan.logClock() });
     this.#savedUntil = undefined;
     // The data volumes are shared with the new container, and stay.

@@ -11,30 +11,19 @@ import { BaseEnvironment } from '../../base-environment.ts';
 import { knownNode } from '../../known-node.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import type { TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
-import {
-  awaitSetting,
-  checkClockSetting,
-  HOST_CLOCK,
-  readNodeClock,
-} from '../../controls/clock/clock-control.ts';
+import { readNodeClock } from '../../controls/clock/clock-control.ts';
 import { containerLimiter } from '../../controls/cpu/container-limiter.ts';
 import { NodeCpus } from '../../controls/cpu/node-cpus.ts';
 import { NodeDisks } from '../../controls/disk/node-disks.ts';
 import type {
   Bypass,
-  Capability,
-  ClockReading,
-  ClockSetting,
   Environment,
   EnvironmentOptions,
-  FaultClass,
   Link,
   NodeAddress,
   NodePool,
-  ProcessCount,
   ProcessStatus,
   Route,
-  Shutdown,
   WipeResult,
 } from '../../environment.ts';
 import { freePorts } from '../../free-ports.ts';
@@ -42,7 +31,8 @@ import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
 import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../../system.ts';
 import { checkEngine, mountObstacle } from './check-engine.ts';
-import { clockFiles, stageClockFiles, type ClockFiles } from './clock-files.ts';
+import { stageClockFiles } from './clock-files.ts';
+import { ContainerClocks } from './container-clocks.ts';
 import { diskObstacle } from './container-disks.ts';
 import { ContainerNetwork } from './container-network.ts';
 import { ContainerNode } from './container-node.ts';
@@ -60,8 +50,6 @@ import { slotAt, type ClusterConfig, type NodeSlot } from './node-slot.ts';
 const ENGINE_MS = 30_000;
 const START_MS = 15_000;
 const POLL_MS = 100;
-
-const AVAILABLE: Capability = { available: true };
 
 /**
  * Runs the nodes in containers on two networks. An internal network connects the nodes, and packet filters cut links in
@@ -135,8 +123,8 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     containerLimiter((node) => this.node(node).name),
   );
   protected readonly network: PacketNetwork;
+  protected readonly clocks: ContainerClocks;
   readonly #options: DockerOptions;
-  readonly #clock: ClockFiles;
   readonly #networks: ContainerNetwork;
   #cancelCleanup: () => void = () => undefined;
   readonly #released = new Set<string>();
@@ -144,9 +132,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
   readonly #clusterConfigs = new Map<string, ClusterConfig>();
   #slots: readonly NodeSlot[];
   #nodes: readonly ContainerNode[] = [];
-  #clocks: Capability = AVAILABLE;
   #clockFolder: TemporaryFolder | undefined;
-  #clockSequence = 0;
   #logClock: (() => number) | undefined;
 
   constructor(options: DockerOptions) {
@@ -159,12 +145,10 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     this.network = this.#networks.packets;
     this.traffic = this.network.traffic;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost, options.noDisks);
-    if (options.spec.keepsClocks === true)
-      this.#clocks = {
-        available: false,
-        reason: `the runner does not control the clocks of ${options.system.name}`,
-      };
-    this.#clock = clockFiles(options.system.runtime, !this.#clocks.available);
+    this.clocks = new ContainerClocks(options.system, options.spec, {
+      node: (id) => this.node(id),
+      askClock: (id) => readNodeClock(this.system, this.#slot(id).clientUrl),
+    });
   }
 
   get nodes(): readonly NodeAddress[] {
@@ -194,10 +178,9 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     await removeLeftovers();
     this.#cancelCleanup = removeAtExit({ kind: 'containers', runId: this.#options.runId });
     await this.#create();
-    await Promise.all(this.#nodes.map((node) => node.start(false)));
-    await this.#detectCapabilities();
-    if (this.#clocks.available && this.#clock.needs.length > 0)
-      await Promise.all(this.#nodes.map((node) => node.chooseLibrary(() => this.#awaitStart(node))));
+    await Promise.all(this.#nodes.map((node) => node.restart(false)));
+    await this.network.attach(this.#nodes.map(({ host }) => host));
+    await this.clocks.verify(this.#nodes, (node) => this.#awaitStart(node));
   }
 
   async #awaitStart(node: ContainerNode): Promise<void> {
@@ -208,65 +191,18 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
   }
 
   get hasReplacedClocks(): boolean {
-    return this.#clocks.available;
-  }
-
-  capability(fault: FaultClass): Capability {
-    switch (fault) {
-      case 'partition':
-      case 'one-way-partition':
-        return this.network.capability;
-      case 'clock-wall':
-        return this.#clocks;
-      case 'clock-monotonic':
-        if (this.#clock.setsMonotonic) return this.#clocks;
-        return { available: false, reason: `the monotonic clock of ${this.system.name} cannot be set` };
-      case 'kill':
-      case 'pause':
-        return AVAILABLE;
-    }
-  }
-
-  async kill(node: string): Promise<void> {
-    await this.#enqueue(node, (container) => container.kill());
-  }
-
-  async shutDown(node: string, signal?: AbortSignal): Promise<Shutdown> {
-    return await this.#enqueue(node, (container) => container.shutDown(this.system, signal));
-  }
-
-  async restart(node: string): Promise<void> {
-    await this.#enqueue(node, (container) => container.start());
+    return this.clocks.capability('clock-wall').available;
   }
 
   async replace(node: string): Promise<void> {
-    await this.#enqueue(node, async (container) => {
+    await this.withNode(node, async (container) => {
       const { peers, join } = this.#clusterConfigs.get(node) as ClusterConfig;
       await container.replace(this.#command(this.#slot(node), peers, join));
     });
   }
 
-  async pause(node: string): Promise<void> {
-    await this.#enqueue(node, (container) => container.pause());
-  }
-
-  async resume(node: string): Promise<void> {
-    await this.#enqueue(node, (container) => container.resume());
-  }
-
-  async processes(node: string): Promise<ProcessCount> {
-    return await this.#enqueue(node, (container) => container.processes());
-  }
-
   actions(node: string): NodeActions {
     return this.node(node).actions;
-  }
-
-  async listens(node: string): Promise<boolean> {
-    return await this.network.listens(node, {
-      port: this.#options.spec.clientPort,
-      protocol: 'tcp',
-    });
   }
 
   /** The packet filters leave no bypass; see `container-network.ts`. */
@@ -293,7 +229,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     this.#released.delete(node);
     if (join.length === 0) this.#waiting.add(node);
     else this.#waiting.delete(node);
-    await this.node(node).start();
+    await this.node(node).restart();
   }
 
   async empty(node: string): Promise<WipeResult> {
@@ -314,29 +250,6 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
 
   peerAddress(node: string): string {
     return `${this.#addressOf(this.#slot(node))}:${this.#options.spec.peerPort}`;
-  }
-
-  async setClock(node: string, setting: ClockSetting): Promise<void> {
-    checkClockSetting(setting);
-    const container = this.node(node);
-    const sinceMs = Date.now();
-    this.#clockSequence += 1;
-    const { path, text } = this.#clock.file(setting, this.#clockSequence, sinceMs);
-    await container.write(path, text);
-    if (!container.isResponsive) return;
-    await awaitSetting(() => this.readClock(node), setting, sinceMs, this.#clock.settleMs);
-  }
-
-  async resetClock(node: string): Promise<void> {
-    await this.setClock(node, HOST_CLOCK);
-  }
-
-  async readClock(node: string): Promise<ClockReading> {
-    return await readNodeClock(this.system, this.#slot(node).clientUrl);
-  }
-
-  logFile(node: string): string {
-    return this.node(node).logFile;
   }
 
   stampLogs(now: () => number): void {
@@ -420,7 +333,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     const { id, hostPort, directAddress } = slot;
     const others = this.#slots.filter((other) => other.id !== id);
     return new ContainerNode({
-      stopSignal: this.system.stopSignal,
+      stop: this.system,
       id,
       runId,
       hostPort,
@@ -439,21 +352,16 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
       packets: this.network,
       disks: this.disks,
       exits: this.exits,
-      clock: this.#clock,
+      clock: this.clocks.files,
       logFile: join(directory, 'logs', `${id}.log`),
       logClock: () => this.#logClock,
     });
   }
 
-  /** Detects whether partitions and clock faults work here. */
-  async #detectCapabilities(): Promise<void> {
-    await this.network.attach(this.#nodes.map(({ host }) => host));
-    const { needs } = this.#clock;
-    const found = needs.length === 0 ? [] : await Promise.all(this.#nodes.map((node) => node.hasAny(needs)));
-    if (found.includes(false)) this.#clocks = { available: false, reason: `the image has no libfaketime` };
-  }
-
-  async #enqueue<Result>(id: string, act: (node: ContainerNode) => Promise<Result>): Promise<Result> {
+  protected override async withNode<Result>(
+    id: string,
+    act: (node: ContainerNode) => Promise<Result>,
+  ): Promise<Result> {
     const node = this.node(id);
     return await node.container.enqueue(() => act(node));
   }

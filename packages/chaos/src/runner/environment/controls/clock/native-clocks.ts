@@ -22,6 +22,7 @@ import {
   INSTALL_LIBFAKETIME,
   LIBFAKETIME_PATTERNS,
 } from './faketime.ts';
+import type { NodeClocks } from './node-clocks.ts';
 import { runtimeCaveat, type RuntimeClockReading } from './runtime-caveat.ts';
 
 /** What {@link NativeClocks} needs of its environment. */
@@ -73,7 +74,7 @@ export async function hasLibfaketime(): Promise<boolean> {
  * Uses libfaketime to set the wall clock of programs that get the time from the C library. An environment passes each
  * command through `wrap`, and calls `verify` once all nodes have been started.
  */
-export class NativeClocks {
+export class NativeClocks implements NodeClocks {
   /** Has a caveat if a node was restarted without the library. */
   caveats: readonly Caveat[] = [];
   readonly #options: EnvironmentOptions;

@@ -4,6 +4,7 @@ import { pauseFor } from '../../../../../util/pause-for.ts';
 import { poll } from '../../../../../util/retry.ts';
 import { warn } from '../../../../../util/unknown-names.ts';
 import type { PacketNetwork } from '../../../controls/network/packet-network.ts';
+import type { EnvironmentNode } from '../../../environment-node.ts';
 import type { ProcessCount, Shutdown } from '../../../environment.ts';
 import type { ExitReporter } from '../../../process/exits/exit-reporter.ts';
 import type { Outages } from '../../../process/exits/outages.ts';
@@ -30,6 +31,7 @@ const CLOSE_ORPHANS = 'ss --kill --tcp state fin-wait-1 state fin-wait-2 state c
 export interface ComposeNodeOptions {
   readonly id: string;
   readonly container: string;
+  readonly logFile: string;
   readonly addresses: () => readonly string[];
   /** Undefined for a node without ports, such as a worker. */
   readonly clientPort: PortSpec | undefined;
@@ -53,8 +55,9 @@ export interface ComposeNodeOptions {
 }
 
 /** The container of a node. Its network namespace, including the cuts, survives restarts of the container. */
-export class ComposeNode {
+export class ComposeNode implements EnvironmentNode {
   readonly id: string;
+  readonly logFile: string;
   readonly container: Container;
   readonly holder: Holder;
   readonly #options: ComposeNodeOptions;
@@ -70,6 +73,7 @@ export class ComposeNode {
 
   constructor(options: ComposeNodeOptions) {
     this.id = options.id;
+    this.logFile = options.logFile;
     this.#options = options;
     this.holder = options.holder;
     this.#clientPort = options.clientPort;

@@ -21,7 +21,7 @@ interface StartedProject {
 export async function createNode(
   id: string,
   { project, containers, holders, ports, addresses, isPodman, useHelper = false }: StartedProject,
-  shared: Pick<ComposeNodeOptions, 'network' | 'exits' | 'outages'>,
+  shared: Pick<ComposeNodeOptions, 'network' | 'exits' | 'outages' | 'logFile'>,
 ): Promise<ComposeNode> {
   const container = containers.find(({ service }) => service === id)?.id;
   const holder = holders.find(({ service }) => service === id)?.id;
