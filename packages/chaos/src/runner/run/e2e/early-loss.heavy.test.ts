@@ -126,21 +126,10 @@ it('a run resumes its faults once a missing write has appeared', async () => {
   expect(results.faults.windows.length).toBeGreaterThan(6);
 });
 
-it('a run that stopped its faults for a missing write is repeated in full if the write appears later', async () => {
-  let system = losingOne('set', 28_000);
-  let kills = 0;
-  const setUp = (cluster: Cluster): void => {
-    [system, kills] = [losingOne('set', 28_000), 0];
-    const kill = cluster.kill.bind(cluster);
-    cluster.kill = (node) => kill(node).then(() => system.onKill?.(++kills));
-  };
-  const { results } = await run(
-    { setUp, stopAtFirstViolation: true },
-    { ...KILLS, client: clientOf((_, operation) => system.answer(operation)) },
-  );
-  expect(results.reasons).toEqual([]);
-  expect(results.faults.windows.length).toBeGreaterThan(6);
-  expect(results.assumptions).toMatchObject([{ code: 'late_work' }]);
+it('a run that stopped its faults for a missing write is UNKNOWN if the write appears later', async () => {
+  const { verdict, reasons } = (await runKills(losingOne('set', 28_000), {})).results;
+  expect(verdict).toBe('unknown');
+  expect(reasons).toContainEqual(expect.stringContaining("raise the workload's convergenceMs"));
 });
 
 it('a run continues its faults if one of the replicas behind a load balancer has the write', async () => {
