@@ -405,7 +405,7 @@ describe('a system that is not an application, and declares `done`', () => {
   const runAsCluster = (flaws: Flaws, fields: Partial<TestDefinition> = {}) => {
     const shop = new Shop(flaws);
     shop.nodes = shop.nodes.map(({ id }) => addressOf(id));
-    return runShop(shop, { nemesis: ['kill'], timeLimit: 60, ...fields });
+    return runShop(shop, { nemesis: ['kill'], timeLimit: 60, tolerates: 0, ...fields });
   };
 
   it('is invalid if its work stops until a later restart', async () => {
