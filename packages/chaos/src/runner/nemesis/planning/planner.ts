@@ -56,7 +56,7 @@
 // (1) True if the thorough run has a time limit.
 // (2) The field has no effect here, because the time limit decides how many goals fit.
 // (3) Rounds are allowed, but none is played, because a paced plan ends after its goals.
-// (4) Set if the test waives `durability`, or if the system has needed an operator after an outage.
+// (4) Set if the test waives `durability`.
 import { SeededRandom } from '@seaworthy/core/internal';
 
 import type { Random } from '../../../util/random.ts';
