@@ -37,7 +37,7 @@ const done: NonNullable<WorkloadDefinition['done']> = {
   when: (charged, { value }) => (charged as Json[]).includes(value),
 };
 /** Shows every job as done, and so does not cover the shop's delays. */
-const blind: WorkloadDefinition['done'] = { ask: () => undefined, when: () => true };
+const blind: typeof done = { ask: () => undefined, when: () => true };
 const LOST = 'orders: 7 is not charged.';
 const losesSeven: Delay = (order) => (order === 7 ? Infinity : 0);
 const lastAreLate: Delay = (order) => (order > 30 ? 10_000 : 0);
