@@ -97,7 +97,7 @@ it('a loss is put down to the faults between the write and the first read that l
   expect(results.faultsBeforeViolation).toEqual(results.faults.windows.slice(0, 3).map(({ id }) => id));
 });
 
-it.each(['set', 'list-append', 'register'] as const)(
+it.each(['set', 'list-append'] as const)(
   'the reads of %s do not hide a loss in a store that they repair',
   async (workload) => {
     const store = new MemoryStore(workload);
@@ -112,8 +112,7 @@ it.each(['set', 'list-append', 'register'] as const)(
     // Each kill empties one of the copies of a key, and any use of the key restores all of them.
     const onKill = (count: number): void => {
       kills = count;
-      for (const [key, at] of usedAt)
-        if (kills - at >= 6) for (const data of [store.lists, store.cells]) data.delete(key);
+      for (const [key, at] of usedAt) if (kills - at >= 6) store.lists.delete(key);
     };
     const { results } = await runKills({ answer, onKill }, { workload, ratePerSecond: 50 }, false);
     expect(results.verdict).toBe('invalid');

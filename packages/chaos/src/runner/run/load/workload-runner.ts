@@ -409,7 +409,10 @@ export class WorkloadRunner implements ClientControl {
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
     const readersOf = (at: number): number[] =>
       Array.from({ length: READERS_PER_NODE }, (_, lane) => first + lane * nodes.length + at);
-    const comparer = new NodeComparer({
+    for (const at of nodes.keys())
+      for (const process of readersOf(at))
+        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
+    return new NodeComparer({
       processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
       required,
       convergenceMs,
@@ -417,10 +420,6 @@ export class WorkloadRunner implements ClientControl {
       read: (process, operation, comparison) => this.#perform(process, operation, { comparison }, signal),
       signal,
     });
-    for (const at of nodes.keys())
-      for (const process of readersOf(at))
-        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
-    return comparer;
   }
 
   /** The readers that compare the nodes belong to the main group. */
