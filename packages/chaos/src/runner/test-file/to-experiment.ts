@@ -34,7 +34,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
   const { nodes } = roles;
   // Skip this check for a compose file, because one service may have several replicas. Skip it without faults too, so
   // that a client can be debugged on one node.
-  if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined && faults.names.length > 0)
+  if ((test.tolerates ?? 0) >= nodes.length && test.compose === undefined && faults.names?.length !== 0)
     throw new ChaosError('bad_arguments', `tolerates: expected fewer than the ${nodes.length} nodes`);
   const hasDefaultFaults =
     test.nemesis === undefined || ('run' in test.nemesis && test.nemesis.isDefault === true);
