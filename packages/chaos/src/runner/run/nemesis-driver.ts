@@ -16,7 +16,7 @@ import {
   type RunParameters,
 } from '../nemesis/interface/nemesis.ts';
 import { servicesOf } from '../nemesis/planning/services-of.ts';
-import { byReason } from '../report/by-reason.ts';
+import { byReason } from '../history/by-reason.ts';
 import type { MissingDataHold } from './load/missing-data-hold.ts';
 import type { Progress } from './output/progress.ts';
 import { CallGuard } from './setup/call-guard.ts';

@@ -2,7 +2,7 @@
 // knows of the obstacle: from the outline of the system, from the environment before its start, or from the running
 // nodes.
 import { ChaosError } from '../../../errors.ts';
-import { byReason } from '../../report/by-reason.ts';
+import { byReason } from '../../history/by-reason.ts';
 import { FAULTS } from '../faults/index.ts';
 import { whyNoLeader } from '../faults/network/partition-leader.ts';
 import type { LeftOutFault } from '../interface/fault-plan.ts';

@@ -1,7 +1,7 @@
 import { disclosure, h, section } from '@seaworthy/porcupine/page';
 
 import type { CheckReport } from '../../verdict/results.ts';
-import { byReason } from '../by-reason.ts';
+import { byReason } from '../../history/by-reason.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
 import { table } from './table.ts';

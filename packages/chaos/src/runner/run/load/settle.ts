@@ -8,13 +8,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
 import { Confirmation, REPEAT_MS } from '../../workloads/confirmation.ts';
+import { hasJobs } from '../../workloads/has-jobs.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Progress } from '../output/progress.ts';
 import type { AcceptedWork } from './accepted-work.ts';
 import type { CheckerAnswer } from './checker-answer.ts';
 import { FinalRounds, type RoundParts } from './final-rounds.ts';
 import { Patience } from './patience.ts';
-import { hasJobs } from './work-probes.ts';
 
 /** The pause before rejected reads are repeated. It doubles, so that a long wait stays below a rate limit. */
 const PAUSE_MS = { least: 500, most: 4000 };

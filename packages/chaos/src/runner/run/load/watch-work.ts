@@ -7,11 +7,12 @@ import type { Policy } from '../../nemesis/interface/policy.ts';
 import { findApplication, servicesOf } from '../../nemesis/planning/services-of.ts';
 import type { HistoryCheck } from '../../verdict/history-check.ts';
 import { declaresDone } from '../../workloads/built-in.ts';
+import { hasJobs } from '../../workloads/has-jobs.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import type { Workload } from '../../workloads/workload.ts';
 import type { Progress } from '../output/progress.ts';
 import { AcceptedWork } from './accepted-work.ts';
-import { hasJobs, probeOf, type WorkProbe } from './work-probes.ts';
+import { probeOf, type WorkProbe } from './work-probes.ts';
 import type { WorkloadRunner } from './workload-runner.ts';
 
 /** Services connect to each other only once they have work. */

@@ -5,7 +5,6 @@ import { isOperation } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
-import { transactionModelOf } from '../../workloads/resolve-workload.ts';
 import { isDoneWhenAcknowledged, type Done, type Workload } from '../../workloads/workload.ts';
 
 /** A write that the system has acknowledged. */
@@ -22,17 +21,6 @@ export interface Undone {
 
 /** Reads the state of the `open` jobs. Resolves to a function that counts the unfinished jobs in any subset of them. */
 export type WorkProbe = (open: readonly Job[], read: Read) => Promise<(jobs: readonly Job[]) => Undone>;
-
-/** False if a write is known to be done when it is acknowledged, because the test says so, or a built-in workload demands it. */
-export function hasJobs(workload: Workload): boolean {
-  const { name, done, convergenceMs, isolation } = workload;
-  if (done !== undefined) return !isDoneWhenAcknowledged(workload);
-  const mayLag = convergenceMs !== undefined || name === 'kafka';
-  const isStrict =
-    builtInOptions(workload)?.['consistency'] === 'linearizable' ||
-    (isolation === 'strict-serializable' && transactionModelOf(workload) !== undefined);
-  return mayLag && !isStrict;
-}
 
 /** Returns undefined if the runner knows no read that shows whether a job is done. */
 export function probeOf(workload: Workload): WorkProbe | undefined {

@@ -2,8 +2,8 @@
 // test can say when accepted work is done, so a test that does not say it is refused.
 import { ChaosError } from '../../../errors.ts';
 import { builtInOptions, hasDone, lineWithOptions } from '../../workloads/built-in.ts';
+import { hasJobs } from '../../workloads/has-jobs.ts';
 import type { Workload } from '../../workloads/workload.ts';
-import { hasJobs, probeOf } from '../load/work-probes.ts';
 
 /** Throws `bad_arguments` if a workload of the test's own has no `done`. */
 export function requireDone(workload: Workload): void {
@@ -16,7 +16,8 @@ export function requireDone(workload: Workload): void {
 
 /** Throws `bad_arguments` if the runner could not tell when an application has finished the jobs of this workload. */
 export function requireDoneOfApplication(workload: Workload): void {
-  if (!hasJobs(workload) || probeOf(workload) !== undefined) return;
+  // The growth of a counter shows which of its adds are done.
+  if (workload.done !== undefined || workload.name === 'counter' || !hasJobs(workload)) return;
   throw missingDone(
     `the system has several services, so the workload ${workload.name} must say when an acknowledged write is done. Write one of these lines in the test file, and import workloads from @seaworthy/chaos/runner`,
     (done) => lineWithOptions(workload, { done }),
