@@ -23,15 +23,16 @@ function blamesDisk({ earlier = 'listening', crashes, fault = 'power-loss' }: St
   const file = join(directory, 'n1.log');
   writeFileSync(file, `${[earlier, ...crashes].join('\n')}\n`);
   const { view, at } = recordedView();
-  const errors = new AidErrors(at(0));
+  const errors = new AidErrors(at(0), true);
   at(0).invoke(0, { f: 'add', key: '', value: 1 }, 'n1');
   at(0).complete(0, { type: 'ok' });
   at(1).startFault(faultOf({ effects: fault === 'kill' ? ['stops'] : ['stops', 'loses-unsynced-data'] }));
   for (const output of crashes)
     at(2).note({ kind: 'crash', node: 'n1', description: '', log: lastLines(output) });
   const environment = { system: {}, disks: { wereMade: true }, nodes: [{ id: 'n1' }], logFile: () => file };
-  const run = { view, hasDefaultFaults: true, neverUp: [], startFailure: undefined };
-  return errors.find({ ...run, environment: environment as unknown as Environment }) !== undefined;
+  const run = { assumptions: [], runErrors: [] };
+  errors.explain(run, environment as unknown as Environment, view, []);
+  return run.assumptions.length > 0;
 }
 
 const RENAME = "EXDEV: cross-device link not permitted, rename '/tmp/a' -> 'a'";

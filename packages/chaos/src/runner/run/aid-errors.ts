@@ -6,6 +6,7 @@ import { readEnd, readLastLines, withError } from '../environment/process/exits/
 import type { Assumption } from '../history/assumption.ts';
 import { restartsNodes } from '../history/effects.ts';
 import { effectsOf, hasEffect } from '../history/fault-record.ts';
+import type { Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { Crash } from '../verdict/results.ts';
 import { findCrashes } from '../verdict/rules/crashes.ts';
@@ -37,14 +38,10 @@ const QUOTE_LENGTH = 400;
 const THREAD_END =
   /(?:^Exception in thread |terminated with exception|panicked at ).*\n(?:Traceback.*\n(?:[ \t].*\n)*.*|(?:(?:[ \t]|Caused by: ).*\n?)+|.*)/gm;
 
-/** What is known of a run whose nodes have stopped. */
-interface EndedRun {
-  readonly environment: Environment;
-  readonly view: RunView;
-  readonly hasDefaultFaults: boolean;
-  readonly neverUp: readonly string[];
-  /** The error that ended the run while the system started. */
-  readonly startFailure: unknown;
+/** What a run has found besides violations. */
+interface RunProblems {
+  readonly assumptions: Assumption[];
+  readonly runErrors: Reason[];
 }
 
 /** Texts that may contain the error of an aid, and the violations that such an error would explain. */
@@ -60,7 +57,7 @@ export function aidsOf({ disks, hasReplacedClocks, system }: Environment): Aid[]
 }
 
 /** Each aid has the same name as the group of faults that need it. */
-export function remedyOfAid(aid: Aid, hasDefaultFaults: boolean): string {
+function remedyOfAid(aid: Aid, hasDefaultFaults: boolean): string {
   return hasDefaultFaults
     ? `To test without it, and so without the ${aid} faults, give the test \`nemesis: nemesis({ except: ['${aid}'] })\`.`
     : `To test without it, remove the faults that need that ${aid} from the test's \`nemesis\`.`;
@@ -68,26 +65,48 @@ export function remedyOfAid(aid: Aid, hasDefaultFaults: boolean): string {
 
 /** Looks for direct evidence that an aid has broken the program. */
 export class AidErrors {
+  /** The error that ended the run while the system started. */
+  startFailure: unknown;
+  /** Set if an aid has caused that error. Such a run has results too, which say how to do without the aid. */
+  explainsStartFailure = false;
+  readonly #hasDefaultFaults: boolean;
   /** By node and function: the error of the latest operation, which is empty if that operation had none. */
   readonly #lasting = new Map<string, string>();
 
-  constructor(recorder: Recorder) {
+  constructor(recorder: Recorder, hasDefaultFaults: boolean) {
+    this.#hasDefaultFaults = hasDefaultFaults;
     recorder.subscribe((event) => {
       if (event.process !== 'nemesis' && event.type !== 'invoke')
         this.#lasting.set(`${event.node} ${event.f}`, event.error ?? '');
     });
   }
 
-  /** The open question that the first such error raises, if there is one. */
-  find(run: EndedRun): Assumption | undefined {
-    const { hasDefaultFaults } = run;
-    const aids = aidsOf(run.environment);
+  /** Adds the open questions about the aids to a run whose nodes have stopped. */
+  explain(run: RunProblems, environment: Environment, view: RunView, neverUp: readonly string[]): void {
+    const hasStarted = this.startFailure === undefined;
+    // A node that the environment has started again without an aid shows nothing about the aid if it failed again.
+    for (const { text, without } of hasStarted && neverUp.length === 0 ? (environment.caveats ?? []) : [])
+      if (without !== undefined) {
+        const remedy = remedyOfAid(without, this.#hasDefaultFaults);
+        run.assumptions.push({ code: 'without_aid', message: `${text}.`, remedy });
+      }
+    const question = this.#find(environment, view, neverUp);
+    if (question === undefined) return;
+    run.assumptions.push(question);
+    this.explainsStartFailure = !hasStarted;
+    if (!hasStarted) run.runErrors.push({ code: 'run_failed', message: messageOf(this.startFailure) });
+  }
+
+  /** The open question that the first error of an aid raises, if there is one. */
+  #find(environment: Environment, view: RunView, neverUp: readonly string[]): Assumption | undefined {
+    const hasDefaultFaults = this.#hasDefaultFaults;
+    const aids = aidsOf(environment);
     if (aids.length === 0) return undefined;
     // A test that chooses its faults may fill the disk on purpose.
     const errors = ERRORS.filter(
       ([aid, error]) => aids.includes(aid) && (hasDefaultFaults || error !== NO_SPACE),
     );
-    for (const [texts, excuses] of this.#evidenceOf(run))
+    for (const [texts, excuses] of this.#evidenceOf(environment, view, neverUp))
       for (const [aid, error] of errors) {
         const quote = quoteError(error, texts);
         if (quote === undefined) continue;
@@ -107,7 +126,8 @@ export class AidErrors {
    * If the system has accepted writes and then given a wrong answer, an error that merely stops the system does not
    * explain that answer. Only the end of a thread does, since the process then continues without a part of itself.
    */
-  #evidenceOf({ environment, view, neverUp, startFailure }: EndedRun): Evidence[] {
+  #evidenceOf(environment: Environment, view: RunView, neverUp: readonly string[]): Evidence[] {
+    const { startFailure } = this;
     const logs = environment.nodes.map(({ id }) => withoutWarnings(readEnd(environment.logFile(id), 0)));
     const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
     if (startFailure !== undefined) return [[[errorOfStart(startFailure), ...ofThreads], 'any violation']];

@@ -1,19 +1,5 @@
 import type { Caveat, Environment } from '../environment/environment.ts';
-import type { Assumption } from '../history/assumption.ts';
 import type { Reason } from '../history/reason.ts';
-import { remedyOfAid } from './aid-errors.ts';
-
-/** One open question for each aid that the environment has turned off, because a node did not start with it. */
-export function environmentAssumptions(
-  { caveats = [] }: Environment,
-  hasDefaultFaults: boolean,
-): Assumption[] {
-  return caveats.flatMap(({ text, without }): Assumption[] =>
-    without
-      ? [{ code: 'without_aid', message: `${text}.`, remedy: remedyOfAid(without, hasDefaultFaults) }]
-      : [],
-  );
-}
 
 /** The reasons for UNKNOWN that the environment gives: it may have changed the system, or caused a violation. */
 export function environmentReasons({ caveats = [], doubts = [] }: Environment): Reason[] {

@@ -229,7 +229,7 @@ async function performRun(
   const endedAtSeconds = Math.round(run.recorder.now() / 1e6) / 1e3;
   await run.tearDown().catch(note);
   if (failure?.aborted === true) note(failure.reason);
-  if (run.excusedFailure !== undefined) errors.delete(run.excusedFailure);
+  if (run.aids.explainsStartFailure) errors.delete(run.aids.startFailure);
   if (errors.size > 0 && !run.hasEvidence) throw [...errors].at(-1);
 
   const laterNodes = environment.pool?.names.filter((name) => !record.nodes.includes(name)) ?? [];

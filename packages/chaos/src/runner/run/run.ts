@@ -52,7 +52,7 @@ import { hasRecovered } from '../verdict/rules/liveness.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { AidErrors } from './aid-errors.ts';
 import { callFinalCheck } from './call-final-check.ts';
-import { environmentAssumptions, environmentReasons } from './environment-reasons.ts';
+import { environmentReasons } from './environment-reasons.ts';
 import { performFinalReads } from './final-reads.ts';
 import { LiveCheck } from './live-check.ts';
 import type { AcceptedWork } from './load/accepted-work.ts';
@@ -106,8 +106,7 @@ export class Run {
   finalState: FinalState | undefined;
   /** Set if the environment of a completed run failed to stop. Such a run has results even without a violation. */
   stopFailure: { readonly error: unknown } | undefined;
-  /** The error of a start that an aid has broken. Such a run has results too, which say how to do without the aid. */
-  excusedFailure: unknown;
+  readonly aids: AidErrors;
   readonly faults: NemesisDriver;
   readonly #experiment: Experiment;
   readonly #parts: RunDependencies;
@@ -120,7 +119,6 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
-  readonly #aidErrors: AidErrors;
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
@@ -135,7 +133,6 @@ export class Run {
   readonly #neverUp = new Set<string>();
   #accepted: AcceptedWork | undefined;
   #isPerformed = false;
-  #startFailure: unknown;
   #stopObserver = (): Promise<void> => Promise.resolve();
 
   constructor(experiment: Experiment, parts: RunDependencies) {
@@ -155,7 +152,7 @@ export class Run {
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stallMonitor = new StallMonitor(this.recorder);
-    this.#aidErrors = new AidErrors(this.recorder);
+    this.aids = new AidErrors(this.recorder, parts.policy.adaptsToSystem);
     this.monitor = new ClusterMonitor({
       environment,
       recorder: this.recorder,
@@ -236,7 +233,7 @@ export class Run {
     // Ctrl-C also reaches the programs that the set-up runs, which then fail.
     await this.#setUp().catch((error: unknown) => {
       if (this.#interrupted.aborted) return;
-      this.#startFailure = error;
+      this.aids.startFailure = error;
       throw error;
     });
     this.#stallMonitor.start();
@@ -292,7 +289,7 @@ export class Run {
 
   #noteEnd(): void {
     this.runErrors.push(...environmentReasons(this.#environment));
-    this.#noteAids();
+    this.aids.explain(this, this.#environment, this.#check.view, [...this.#neverUp]);
     this.#report('run_failed', ...this.#parts.guard.problems);
     const end = describeEnd(this, {
       relay: this.#environment.relay,
@@ -302,24 +299,6 @@ export class Run {
       ratePerSecond: this.#clients.isLimitedByGenerator ? undefined : this.#experiment.ratePerSecond,
     });
     this.#phase('end', 'the nodes have stopped', { end });
-  }
-
-  #noteAids(): void {
-    const [environment, hasDefaultFaults] = [this.#environment, this.#parts.policy.adaptsToSystem];
-    // A node that the environment has started again without an aid shows nothing about the aid if it failed again.
-    if (this.#startFailure === undefined && this.#neverUp.size === 0)
-      this.assumptions.push(...environmentAssumptions(environment, hasDefaultFaults));
-    const question = this.#aidErrors.find({
-      environment,
-      view: this.#check.view,
-      hasDefaultFaults,
-      neverUp: [...this.#neverUp],
-      startFailure: this.#startFailure,
-    });
-    if (question === undefined) return;
-    this.assumptions.push(question);
-    this.excusedFailure = this.#startFailure;
-    if (this.#startFailure !== undefined) this.#report('run_failed', messageOf(this.#startFailure));
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {
