@@ -94,6 +94,8 @@ export function assumptionOfTolerance(view: RunView): Assumption[] {
   const { run } = view;
   if (run?.demandsService !== true || run.tolerates !== undefined || run.waived.includes('liveness'))
     return [];
+  // A run without any accepted write is inconclusive for a more basic reason, which `tolerates` would not remove.
+  if (view.service.writes.takenAt < 0) return [];
   const outages = view.outages.until(view.last.time).flatMap((outage) => partsWithReplicas(view, outage));
   const most = Math.floor((run.nodes.length - 1) / 2);
   const remedy =
