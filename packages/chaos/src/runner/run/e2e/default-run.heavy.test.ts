@@ -565,11 +565,11 @@ it('a run blames no particular fault for a loss that any fault may have caused',
   expect(results.survival?.[0]?.data).toBe('undecided');
 });
 
-it('a run uses the reads between faults to identify the outage that lost the data', async () => {
+it('the reads between faults end a run at the outage that revealed a loss, but clear no earlier fault', async () => {
   const store = new MemoryStore('set');
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   const client = clientOf((_, operation) => store.apply(operation));
   const { results } = await run({ setUp, stopAtFirstViolation: true }, { workload: 'set', client });
-  expect(results.reasons[0]).toMatch(/ after: all nodes killed at once at [\d.]+ s\.$/);
-  expect(results.survival?.at(-1)).toMatchObject({ name: 'kills of a majority', data: 'violated' });
+  expect(results.reasons[0]).toMatch(/ after: all nodes killed at once at [\d.]+ s; .* more faults/);
+  expect(results.survival?.at(-1)).toMatchObject({ name: 'kills of a majority', data: 'undecided' });
 });
