@@ -1,8 +1,6 @@
 // @ts-check
 import { defineTest, gen } from '@seaworthy/chaos/runner';
 
-const program = `${import.meta.dirname}/store.mjs`;
-
 export default defineTest({
   // How a node is started.
   system: {
@@ -11,7 +9,7 @@ export default defineTest({
     ports: { http: 8080 },
     command: ({ index, nodes }) => [
       process.execPath,
-      program,
+      `${import.meta.dirname}/store.mjs`,
       String(index),
       ...nodes.map(({ host, ports }) => `http://${host}:${ports.http}`),
     ],
