@@ -62,6 +62,16 @@ describe.each([
     },
   );
 
+  it('leaves half of the keys that keep evidence to the final reads', () => {
+    const operations = clientsOf(workload)
+      .many(3000)
+      .filter(({ key }) => /^.8\./.test(key ?? ''));
+    const keysOf = (all: Operation[]): number => new Set(all.map(({ key }) => key)).size;
+    const share = keysOf(operations.filter(({ f }) => f === read)) / keysOf(operations);
+    expect(share).toBeGreaterThan(0.25);
+    expect(share).toBeLessThan(0.55);
+  });
+
   it('stops writing to a key and only reads it once a write to it has stalled', () => {
     const { state, next, many } = clientsOf(workload);
     let stalled = next(0);
