@@ -12,6 +12,7 @@ export const ASSUMPTION_CODES = [
   'late_set_up',
   'undeclared_tolerance',
   'undeclared_standby',
+  'undeclared_reads',
 ] as const;
 
 /**

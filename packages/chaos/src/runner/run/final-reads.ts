@@ -1,4 +1,5 @@
 import type { NodeAddress } from '../environment/environment.ts';
+import type { Assumption } from '../history/assumption.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
@@ -26,6 +27,7 @@ interface RunRecords {
   readonly recorder: Recorder;
   readonly runErrors: Reason[];
   readonly remarks: string[];
+  readonly assumptions: Assumption[];
 }
 
 /** Performs the final operations of all workloads, and their drains. */
@@ -39,6 +41,7 @@ export async function performFinalReads(run: RunRecords, parts: FinalParts): Pro
     recorder: run.recorder,
     compared: compares ? { nodes, required: check.view.readers() } : undefined,
     remark: (sentence) => void run.remarks.push(sentence),
+    ask: (question) => void run.assumptions.push(question),
     report,
   });
   if (!(await clients.drain(signal)))

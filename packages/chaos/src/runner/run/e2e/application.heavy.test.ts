@@ -175,7 +175,7 @@ const orders: Workload = {
 };
 
 /** A workload whose final operation is not known to be a read, so the runner cannot call that operation early. */
-const audited: Workload = { ...orders, final: { f: 'audit' }, convergenceMs: 1000 };
+const audited: Workload = { ...orders, final: { f: 'audit' }, reads: ['read'], convergenceMs: 1000 };
 
 const done: Done = {
   ask: { f: 'read' },

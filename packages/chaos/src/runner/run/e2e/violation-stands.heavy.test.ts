@@ -86,6 +86,7 @@ it('a test never exits with 0 once its checker has seen a history with a lost jo
             done: { ask: () => undefined, when: () => true },
             generator: ({ unique }) => ({ f: 'add', value: unique() }),
             final: { f: final },
+            reads: ['read'],
             checker,
           },
           client,

@@ -9,6 +9,7 @@ import { isCheckedApart } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { WorkWaits } from '../../nemesis/interface/nemesis.ts';
 import type { RunView } from '../../view/run-view.ts';
+import { RATE_LIMIT_MS } from '../../workloads/confirmation.ts';
 import { untilView } from '../setup/until-view.ts';
 import { Patience } from './patience.ts';
 import type { Job, Read, Undone, WorkProbe } from './work-probes.ts';
@@ -16,7 +17,8 @@ import type { Job, Read, Undone, WorkProbe } from './work-probes.ts';
 /** A batch has `jobs` jobs, or fewer if the clients do not produce that many within `mostMs`. */
 const BATCH = { jobs: 5, mostMs: 1500 };
 const FIRST_HOLD_MS = 1000;
-const POLL_MS = { least: 100, most: 1000 };
+/** A read that fails is repeated less often, because a rate limit may also count the requests that it refuses. */
+const POLL_MS = { least: 100, most: 1000, mostAfterError: 4000 };
 
 export interface WorkParts {
   readonly probe: WorkProbe;
@@ -56,6 +58,8 @@ export class AcceptedWork implements WorkWaits {
   /** The jobs that are not known to be done. */
   #open: Job[] = [];
   #hasClients = true;
+  /** When a read about the jobs was last answered. */
+  #answeredAt = -Infinity;
   /**
    * How long the first jobs took, if that was longer than `convergenceMs` even without faults, as in a system that
    * processes jobs in batches. Otherwise 0.
@@ -127,10 +131,15 @@ export class AcceptedWork implements WorkWaits {
     const batches: Job[][] = [];
     const patience = new Patience(patienceMs, nowMs);
     let sight: Sight | undefined;
-    const isOver = (): boolean => patience.isOver || signal.aborted;
+    const isFailing = (): boolean => sight !== undefined && 'error' in sight;
+    // The runner's own reads may have reached a rate limit, which says nothing about the jobs.
+    const mayBeLimited = (): boolean =>
+      isFailing() && nowMs() < Math.min(this.#answeredAt, patience.endsAt) + RATE_LIMIT_MS;
+    const isOver = (): boolean => (patience.isOver && !mayBeLimited()) || signal.aborted;
+    const longestPauseMs = (): number => (isFailing() ? POLL_MS.mostAfterError : POLL_MS.most);
     const isDone = async (read: Read, holdMs: number): Promise<boolean> => {
       const hold = new Patience(holdMs, nowMs);
-      for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, POLL_MS.most)) {
+      for (let pauseMs = POLL_MS.least; ; pauseMs = Math.min(2 * pauseMs, longestPauseMs())) {
         sight = await this.#look(read, batches);
         if ('all' in sight) {
           const { all, earlier, hasResumed } = sight;
@@ -160,7 +169,11 @@ export class AcceptedWork implements WorkWaits {
   async #look(read: Read, batches: readonly Job[][]): Promise<Sight> {
     try {
       const open = [...this.#open];
-      const countUndone = await this.#parts.probe(open, read);
+      const countUndone = await this.#parts.probe(open, async (operation) => {
+        const result = await read(operation);
+        this.#answeredAt = this.#parts.nowMs();
+        return result;
+      });
       const all = countUndone(open);
       if (all.count === 0) this.#open = this.#open.slice(open.length);
       const fresh = new Set(batches.flat());

@@ -37,6 +37,8 @@ export class FinalRounds {
   #count = 0;
   #before: Events = [];
   #held: Events = [];
+  /** The final operations that came before the first round, and are not repeated. */
+  #once: Events = [];
   #latest: Events = [];
   /** The round that is marked as final. */
   #kept: Events | undefined;
@@ -57,8 +59,16 @@ export class FinalRounds {
     await recorder.revise(async (held) => {
       this.#held = held;
       await step();
-      return keeping(this.#kept ?? this.#latest, this.#comparison);
+      return keeping(this.#once, this.#kept ?? this.#latest, this.#comparison);
     });
+  }
+
+  /** Performs the operations that precede the first round, and returns whether they succeeded. */
+  async begin(operations: readonly Operation[]): Promise<boolean> {
+    const { clients, compared, signal } = this.#parts;
+    if (operations.length > 0) this.unread = await clients.finalReads(signal, compared, operations);
+    this.#once = [...this.#held];
+    return this.unread === 0;
   }
 
   /** Performs a round, and returns whether it succeeded. */
@@ -88,7 +98,7 @@ export class FinalRounds {
     const { check, report } = this.#parts;
     const former = this.#kept;
     if (!this.keepLatest()) return this.#answer;
-    const events = this.#held.map(keeping(this.#latest, this.#comparison));
+    const events = this.#held.map(keeping(this.#once, this.#latest, this.#comparison));
     const history = [...this.#before, ...events];
     // The checks of the run have already seen everything before the first round.
     const checks = former === undefined ? check.withoutModel() : this.#newChecks();
@@ -113,7 +123,7 @@ export class FinalRounds {
     const before = this.#before.filter((event) => !isCheckedApart(event));
     for (const one of checks) one.observe(before);
     this.#parts.check.replace(checks);
-    this.#kept = this.#comparison = [];
+    this.#once = this.#kept = this.#comparison = [];
   }
 
   #newChecks(): GuardedCheck[] {

@@ -89,6 +89,7 @@ it.each(['read', 'drain'])('`done` ends the wait for the last jobs before a fina
   const { reasons, seconds } = await runShop({
     delayOf: lastAreLate,
     final: { f },
+    reads: ['read'],
     done,
     convergenceMs: 60_000,
   });
@@ -138,6 +139,34 @@ it('an API that alternates between two replicas cannot hide one of two final rea
   expect((await runShop({ done: 'acknowledged', final, isStale })).reasons).toEqual([LOST]);
 });
 
+it('a final operation with an unusual name is repeated once the workload lists it as a read', async () => {
+  let reads = 0;
+  const shop: Shop = { done: 'acknowledged', final: { f: 'list' }, isStale: () => reads++ % 2 === 1 };
+  const { results, folder, workload } = await runShop(shop);
+  for (const { verdict, reasons } of [results, (await analyzeRun(folder, { workload })).results])
+    expect([verdict, reasons]).toEqual([
+      'unknown',
+      [expect.stringContaining("`reads: ['read', 'get', 'list']`")],
+    ]);
+  expect((await runShop({ ...shop, reads: ['read', 'get', 'list'] })).reasons).toEqual([LOST]);
+});
+
+it.each([
+  [1, [LOST]],
+  [2, []],
+])('a read that follows another final operation is repeated (%i: %j)', async (staleTurn, reasons) => {
+  let [flushes, reads] = [0, 0];
+  const { results, history, folder, workload } = await runShop({
+    done: 'acknowledged',
+    reads: ['read'],
+    final: [{ f: 'flush' }, { f: 'read' }],
+    isStale: ({ f }) => (f === 'flush' ? ++flushes < 0 : reads++ % 2 === staleTurn),
+  });
+  expect([results.reasons, flushes]).toEqual([reasons, 1]);
+  expect(history.flatMap((one) => (one.type === 'ok' && one.final ? one.f : []))).toEqual(['flush', 'read']);
+  expect((await analyzeRun(folder, { workload })).results.reasons).toEqual(reasons);
+});
+
 it('nodes that never agreed are reported even if a later round of reads has a new answer', async () => {
   const shop: Shop = { isCompared: true, convergenceMs: 1000, checker: () => [] };
   let reads = 0;
@@ -171,6 +200,16 @@ function limitedTo(most: number, windowMs: number): () => boolean {
 
 it.each([3, 30])('a slow system that serves %i reads a minute passes', async (most) => {
   expect((await runShop({ delayOf: () => 6000, isStale: limitedTo(most, 60_000) })).reasons).toEqual([]);
+});
+
+it.each<[string, typeof done]>([
+  ['all jobs', done],
+  ['each job', { ...done, ask: ({ value }) => ({ f: 'read', value }) }],
+])('a system with a rate limit passes if `done` has one read for %s', async (_, asked) => {
+  for (const most of [5, 30]) {
+    const shop: Shop = { done: asked, delayOf: () => 6000, isStale: limitedTo(most, 60_000) };
+    expect((await runShop(shop)).reasons).toEqual([]);
+  }
 });
 
 it('a system that never repeats its answer is told about the repetitions', async () => {

@@ -1,11 +1,14 @@
 // A system may still be working on its jobs, or copying data, when the clients have stopped. The final operations must
 // not mistake that for a loss, and must not pass because one read happened to reach a replica that has the data.
 //
-// A generator of final operations decides for itself when to stop. A list of reads is repeated here. Any other list is
-// performed only once, because it may remove what it returns, as a drain does.
+// A generator of final operations decides for itself when to stop. The reads at the end of a list are repeated here.
+// The rest of the list is performed only once, because it may remove what it returns, as a drain does.
 import { isDeepStrictEqual } from 'node:util';
 
 import { pauseFor } from '../../../util/pause-for.ts';
+import type { Assumption } from '../../history/assumption.ts';
+import type { Operation } from '../../history/operation.ts';
+import { DEFAULT_READS } from '../../history/writes.ts';
 import { builtInOptions } from '../../workloads/built-in.ts';
 import { Confirmation, REPEAT_MS } from '../../workloads/confirmation.ts';
 import { hasJobs } from '../../workloads/has-jobs.ts';
@@ -31,6 +34,7 @@ interface SettleParts extends RoundParts {
   readonly work: AcceptedWork | undefined;
   readonly progress: Pick<Progress, 'awaits' | 'phase' | 'print'>;
   readonly remark: (sentence: string) => void;
+  readonly ask: (question: Assumption) => void;
 }
 
 /** Performs the final operations once the system has had its time to settle. */
@@ -48,22 +52,37 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
 /** Returns how many operations did not succeed in the last round of final operations. */
 async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { workload, clients, recorder, check, work, compared, signal } = parts;
-  const { list, areReads } = clients.listedFinals;
+  const { list, writes } = clients.listedFinals;
   // The built-in checkers allow for late data themselves, and waiting cannot remove a violation of linearizability.
   const hasOwnChecker = builtInOptions(workload) === undefined && check.withoutModel().length > 0;
   const { convergenceMs = hasJobs(workload) ? CONVERGENCE_MS : 0 } = workload;
   // If `done` shows the jobs, the run has already waited for them.
   if (hasOwnChecker && list.length > 0 && work === undefined) await wait(parts, convergenceMs);
-  if (!areReads) return await clients.finalReads(signal, compared);
-  const rounds = new FinalRounds(parts, list);
+  if (writes.length > 0 && workload.reads === undefined) parts.ask(questionOfReads(writes));
+  const firstRead = list.findLastIndex((operation) => writes.includes(operation)) + 1;
+  if (firstRead === list.length) return await clients.finalReads(signal, compared);
+  const [once, rounds] = [list.slice(0, firstRead), new FinalRounds(parts, list.slice(firstRead))];
   if (!hasOwnChecker) {
-    await confirm(parts, rounds);
+    if (await rounds.begin(once)) await confirm(parts, rounds);
     return rounds.unread;
   }
   // Only a history that is in memory can be checked again.
   const repeat = recorder.isComplete ? repeatUntilAccepted : repeatUntilEqual;
-  await rounds.revise(() => repeat(parts, rounds, convergenceMs));
+  await rounds.revise(async () => {
+    if (await rounds.begin(once)) await repeat(parts, rounds, convergenceMs);
+  });
   return rounds.unread;
+}
+
+/** Only the user knows whether an operation with an unusual name is a read, and so may be repeated. */
+function questionOfReads(operations: readonly Operation[]): Assumption {
+  const names = [...new Set(operations.map(({ f }) => f))];
+  const reads = [...DEFAULT_READS, ...names].map((name) => `'${name}'`).join(', ');
+  return {
+    code: 'undeclared_reads',
+    message: `The workload does not say whether ${names.join(' or ')} is a read, so the runner did not repeat it at the end, and may have missed a replica that lacks data.`,
+    remedy: `Give the workload \`reads: [${reads}]\`, but leave out any function that changes something, as a drain does.`,
+  };
 }
 
 /** Performs several rounds, all of which the checkers see as final. */

@@ -80,15 +80,17 @@ function byDone({ ask, when }: Done, name: string): WorkProbe {
     answer.catch(() => undefined);
     throw new TypeError('when() must not be asynchronous');
   };
+  // With one read for each job, asking again about finished jobs could use up a rate limit before the last job is reached.
+  const finished = new WeakSet<Job>();
   return async (open, read) => {
     const results = new Map<string, Json>();
     const undone = new Set<Job>();
-    for (const job of open) {
+    for (const job of open.filter((one) => !finished.has(one))) {
       const operation = guarded(() => readOf(job));
       if (operation === undefined) continue;
       const id = JSON.stringify(operation);
       if (!results.has(id)) results.set(id, await read(operation));
-      if (!guarded(() => isDone(results.get(id) as Json, job))) undone.add(job);
+      (guarded(() => isDone(results.get(id) as Json, job)) ? finished : undone).add(job);
     }
     return (jobs) => {
       const left = jobs.filter((job) => undone.has(job));

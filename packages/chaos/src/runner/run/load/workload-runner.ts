@@ -156,6 +156,8 @@ export class WorkloadRunner implements ClientControl {
   /** The final reads that have been answered. */
   readonly #answered = new Set<string>();
   #hasRefusedRepetition = false;
+  /** Whether reads about jobs were answered. Like repetitions, they may have used up a rate limit. */
+  #hasPolled = false;
   /**
    * The extra time for the final operations of an application. After a fault of a dependency, the connection pools of its
    * services may be full of dead connections, and each attempt clears only one of them.
@@ -166,8 +168,7 @@ export class WorkloadRunner implements ClientControl {
     const { connector, readyTimeoutMs = 30_000, seed, system, stallMonitor } = options;
     this.nowMs = stallMonitor?.runningMs ?? (() => performance.now());
     const onMisuse = (error: unknown): void => this.#misuse.abort(error);
-    this.#options = options;
-    this.#readyTimeoutMs = readyTimeoutMs;
+    [this.#options, this.#readyTimeoutMs] = [options, readyTimeoutMs];
     const elects = system !== undefined && (system.leadership ?? 'elected') === 'elected';
     this.#standby = elects ? new Standby(FAILOVER_TIMEOUTS * system.electionTimeoutMs) : undefined;
     this.#groups = options.groups.map((group) => {
@@ -272,7 +273,7 @@ export class WorkloadRunner implements ClientControl {
       const id = JSON.stringify(operation);
       const isRepeated = this.#answered.has(id);
       if (isRead) await comparer?.compare(operation);
-      const retryMs = Math.max(patienceMs, isRepeated ? RATE_LIMIT_MS : 0);
+      const retryMs = Math.max(patienceMs, isRepeated || this.#hasPolled ? RATE_LIMIT_MS : 0);
       const { type, result } = await this.#retry(process, operation, { final: true }, retryMs, signal);
       this.#hasRefusedRepetition ||= isRepeated && type !== 'ok';
       if (type !== 'ok' || !isRead) return type === 'ok';
@@ -312,12 +313,12 @@ export class WorkloadRunner implements ClientControl {
   }
 
   /**
-   * The final operations that the workload lists, and whether all of them are reads. The list is empty if they come from
-   * a generator, since a generator decides for itself when to stop.
+   * The final operations that the workload lists, and those of them that may change something. The list is empty if they
+   * come from a generator, since a generator decides for itself when to stop.
    */
-  get listedFinals(): { readonly list: readonly Operation[]; readonly areReads: boolean } {
+  get listedFinals(): { readonly list: readonly Operation[]; readonly writes: readonly Operation[] } {
     const list = this.#hasSucceeded ? this.#main.running.listedFinals() : [];
-    return { list, areReads: list.length > 0 && list.every((operation) => this.#onlyReads(operation)) };
+    return { list, writes: list.filter((operation) => !this.#onlyReads(operation)) };
   }
 
   /** Performs the `drain` of each workload; returns false on timeout. */
@@ -370,6 +371,7 @@ export class WorkloadRunner implements ClientControl {
         });
       const { type, value = null, error = type } = this.#main.validator.validate(operation, returned);
       if (type !== 'ok') throw new Error(error);
+      this.#hasPolled = true;
       return value;
     };
     // Try the next node after a failure, because the node of the first process may be a standby that serves no reads.
@@ -469,9 +471,8 @@ export class WorkloadRunner implements ClientControl {
   }
 
   async #standBy(process: number, signal: AbortSignal): Promise<void> {
-    if (this.#standby === undefined || signal.aborted) return;
     const node = this.#clients.nodeOf(process);
-    if (node === undefined) return;
+    if (this.#standby === undefined || node === undefined || signal.aborted) return;
     const { length } = this.#processes.filter((other) => this.#clients.nodeOf(other) === node);
     await this.#standby.hold(node, length, signal);
   }

@@ -8,6 +8,7 @@ export function createWorkload(): WorkloadDefinition {
     done: 'acknowledged',
     generator: ({ unique }) => ({ f: 'push', value: unique() }),
     final: { f: 'drain' },
+    reads: [],
     checker(operations) {
       const [push, drain] = operations.slice(-2);
       assert.ok((drain.time - push.time) / 1e9 < 15, 'the runner waited before the drain');

@@ -6,6 +6,7 @@ export function createWorkload(final: string): WorkloadDefinition {
     done: 'acknowledged',
     generator: ({ unique }) => ({ f: 'push', value: unique() }),
     final: { f: final },
+    reads: ['read'],
     checker(operations) {
       const finished = operations.findLast((operation) => operation.final)?.result as Json[];
       return operations
