@@ -21,6 +21,8 @@ const isolated = (node: string): Topology['cut'] =>
     [other, node] as const,
   ]);
 
+const TOLERATES_ONE: Partial<RunStart> = { tolerates: 1 };
+
 /**
  * Plays the steps within one fault, each for the given number of seconds. Every second, a write goes through n1. The
  * writes end with the `outcomes` in rotation.
@@ -31,7 +33,7 @@ function play(
     outcomes = [FAILED] as readonly Completion[],
     fault = faultOf({ nodes: NODES, effects: SEQUENCE }),
     electionTimeoutMs = 0,
-    test = { tolerates: 1 } as Partial<RunStart>,
+    test = TOLERATES_ONE,
   } = {},
 ) {
   const { view, run, at } = recordedView({ ...test, refusals: { swap: false }, electionTimeoutMs });
