@@ -25,10 +25,8 @@ export function describeOutage(view: RunView, { from, to, faults: ids, writtenAt
     const named = some
       .filter((fault) => !onlyPrepares(view, fault))
       .sort(byHarshness)
-      .slice(0, most);
-    return named.length === 0
-      ? []
-      : [`${word} ${named.map(({ description }) => displayText(description)).join(' and ')}`];
+      .map(({ description }) => displayText(description));
+    return named.length === 0 ? [] : [`${word} ${[...new Set(named)].slice(0, most).join(' and ')}`];
   };
   const causes = [...name('after', earlier, NAMED_EARLIER), ...name('with', active, Infinity)];
   const length = formatDuration(view.stalls.runningMs(from, to));
