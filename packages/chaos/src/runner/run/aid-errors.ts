@@ -59,7 +59,7 @@ export function aidsOf({ disks, hasReplacedClocks, system }: Environment): Aid[]
 /** Each aid has the same name as the group of faults that need it. */
 function remedyOfAid(aid: Aid, hasDefaultFaults: boolean): string {
   return hasDefaultFaults
-    ? `To test without it, and so without the ${aid} faults, give the test \`nemesis: nemesis({ except: ['${aid}'] })\`.`
+    ? `To test without it, and so without the ${aid} faults, give the test \`nemesis: nemesis({ except: ['${aid}'] })\`. Import \`nemesis\` from @seaworthy/chaos/runner.`
     : `To test without it, remove the faults that need that ${aid} from the test's \`nemesis\`.`;
 }
 

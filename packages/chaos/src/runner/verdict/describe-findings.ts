@@ -56,7 +56,11 @@ export function describeIsolation({
   ];
 }
 
-/** The open questions to print beside the reasons. If they have made the run inconclusive, they are among the reasons. */
-export function assumedIn({ assumptions = [], causes }: Results): readonly Assumption[] {
-  return hasReason(causes, 'assumption') ? [] : assumptions;
+/**
+ * The open questions to print beside the reasons. If they have made the run inconclusive, they are among the reasons.
+ * Beside a violation, a missing declaration would look like its remedy.
+ */
+export function assumedIn({ assumptions = [], causes, verdict }: Results): readonly Assumption[] {
+  if (hasReason(causes, 'assumption')) return [];
+  return assumptions.filter(({ code }) => verdict !== 'invalid' || !code.startsWith('undeclared_'));
 }

@@ -6,6 +6,7 @@ import type { Checkers } from '../../checkers/checkers-of.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { Json, Operation } from '../../history/operation.ts';
 import { Recorder } from '../../history/recorder.ts';
+import { assumedIn } from '../../verdict/describe-findings.ts';
 import type { WorkloadDefinition } from '../../workloads/workload.ts';
 import { clientOf, faultAfter, runInMemory } from '../testing/memory-store.test.support.ts';
 
@@ -149,6 +150,11 @@ it('a final operation with an unusual name is repeated once the workload lists i
       [expect.stringContaining("`reads: ['read', 'get', 'list']`")],
     ]);
   expect((await runShop({ ...shop, reads: ['read', 'get', 'list'] })).reasons).toEqual([LOST]);
+});
+
+it('an open question is not printed beside a violation', async () => {
+  const { results } = await runShop({ done: 'acknowledged', final: { f: 'list' }, delayOf: losesSeven });
+  expect([results.reasons, results.assumptions?.length, assumedIn(results)]).toEqual([[LOST], 1, []]);
 });
 
 it.each([

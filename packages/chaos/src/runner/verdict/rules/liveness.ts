@@ -154,7 +154,7 @@ export function remarkOnOperator(
   if (outage === undefined || !hasFailed || run?.depth === undefined || run.nodes.length < 2) return [];
   if (faults.hasSurvivedTotalOutage || service.writes.takenAt >= (outage.to ?? Infinity)) return [];
   return [
-    `The system took no write after "${displayText(outage.description)}". If it waits for an operator by design once it has lost its majority, give the test \`nemesis: nemesis({ except: ['kill-majority', 'pause-majority'] })\`, which leaves out every fault on a majority.`,
+    `The system took no write after "${displayText(outage.description)}". If it waits for an operator by design once it has lost its majority, give the test \`nemesis: nemesis({ except: ['kill-majority', 'pause-majority'] })\`, which leaves out every fault on a majority. Import \`nemesis\` from @seaworthy/chaos/runner.`,
   ];
 }
 
