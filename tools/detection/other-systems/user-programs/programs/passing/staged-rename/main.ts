@@ -1,7 +1,8 @@
-// A correct server stays VALID under the default faults, although it renames files from another folder into its data directory.
+// A correct server renames files from another folder into its data directory, which fails on the runner's disk. It is
+// VALID under the default faults once its test has the `except` that the runner asks for.
 import { resolve } from 'node:path';
 
-import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
+import { defineSystem, defineTest, nemesis } from '@seaworthy/chaos/runner';
 
 await defineTest({
   env: 'local',
@@ -26,6 +27,7 @@ await defineTest({
     },
   }),
   workload: 'set',
+  nemesis: nemesis({ except: ['disk'] }),
   timeLimit: 10,
   rate: 15,
   seed: 3,
