@@ -101,7 +101,7 @@ export function testPrograms(kind: 'quick' | 'slow'): void {
       const ofProgram = diagnostics.filter((message) => message.startsWith(name));
       expectHere.soft(ofProgram).toEqual([]);
       const script = main.replace(/\.ts$/, '.js');
-      const cwd = await mkdtemp(join(project, 'run-'));
+      const cwd = await mkdtemp(join(project, 'passing', 'run-'));
       if (main !== name) await cp(join(project, name), cwd, { recursive: true });
       const file = main === name ? join(project, script) : basename(script);
       const program = new TestProcess(process.execPath, [file], { cwd, env: environmentIn(cwd) });

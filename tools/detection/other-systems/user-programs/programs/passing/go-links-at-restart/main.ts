@@ -1,4 +1,4 @@
-// A correct Go server stays VALID under the default faults, although it links its data into a folder of backups when it restarts.
+// A correct Go server is not blamed under the default faults, although it links its data into a folder of backups when it restarts.
 // Needs: go
 // Slow.
 import { execFileSync } from 'node:child_process';
@@ -6,11 +6,13 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
+import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+
 execFileSync('go', ['build', '-o', 'server', 'server.go'], {
   env: { ...process.env, GOCACHE: resolve('cache') },
 });
 
-await defineTest({
+const test = defineTest({
   env: 'local',
   nodes: 1,
   system: defineSystem({
@@ -30,4 +32,6 @@ await defineTest({
   timeLimit: 12,
   rate: 15,
   seed: 3,
-}).verify({ store: resolve('store') });
+});
+
+await verifyWithoutDisk(test);

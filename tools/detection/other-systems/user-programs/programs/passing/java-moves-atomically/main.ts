@@ -1,4 +1,4 @@
-// A correct Java server stays VALID under the default faults, although it refuses every write that it cannot move atomically
+// A correct Java server is not blamed under the default faults, although it refuses every write that it cannot move atomically
 // from its temporary folder into its data directory.
 // Needs: java, javac
 // Slow.
@@ -7,9 +7,11 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
+import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+
 execFileSync('javac', ['Server.java']);
 
-await defineTest({
+const test = defineTest({
   env: 'local',
   nodes: 1,
   system: defineSystem({
@@ -29,4 +31,6 @@ await defineTest({
   timeLimit: 14,
   rate: 15,
   seed: 3,
-}).verify({ store: resolve('store') });
+});
+
+await verifyWithoutDisk(test);

@@ -1,4 +1,4 @@
-// A correct Ruby server stays VALID under the default faults, although a thread of it would end in silence, and reads would miss
+// A correct Ruby server is not blamed under the default faults, although a thread of it would end in silence, and reads would miss
 // every later write, if it could not rename a file from another folder into the data directory.
 // Needs: ruby
 // Slow.
@@ -6,7 +6,9 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
-await defineTest({
+import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+
+const test = defineTest({
   env: 'local',
   nodes: 1,
   system: defineSystem({
@@ -32,4 +34,6 @@ await defineTest({
   timeLimit: 12,
   rate: 15,
   seed: 3,
-}).verify({ store: resolve('store') });
+});
+
+await verifyWithoutDisk(test);

@@ -1,4 +1,4 @@
-// A correct Rust server stays VALID under the default faults, although it starts only if it can link its settings into its data
+// A correct Rust server is not blamed under the default faults, although it starts only if it can link its settings into its data
 // directory, and waits on a condition variable.
 // Needs: rustc
 // Slow.
@@ -8,10 +8,12 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
+import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+
 execFileSync('rustc', ['--edition', '2021', 'server.rs']);
 writeFileSync('settings', '20');
 
-await defineTest({
+const test = defineTest({
   env: 'local',
   nodes: 1,
   system: defineSystem({
@@ -31,4 +33,6 @@ await defineTest({
   timeLimit: 12,
   rate: 15,
   seed: 3,
-}).verify({ store: resolve('store') });
+});
+
+await verifyWithoutDisk(test);
