@@ -92,6 +92,27 @@ it('the less memory is left, the sooner the server collects garbage', () => {
   expect(after(499, 300)).toBe(3);
 });
 
+it("the server limits the growth of V8's heap to the remaining memory, even before memory is short", () => {
+  const clock = new VirtualClock();
+  let [resident, left] = [0, 0];
+  collectUnderPressure(
+    clock,
+    { limitBytes: 500 * MIB },
+    {
+      resident: () => resident,
+      used: () => 0,
+      collect: () => undefined,
+      limitGrowth: (leftBytes) => (left = leftBytes),
+    },
+  );
+  const after = (mebibytes: number): number => {
+    resident = mebibytes * MIB;
+    clock.advance(1_000);
+    return left / MIB;
+  };
+  expect([100, 450, 200].map(after)).toEqual([400, 50, 300]);
+});
+
 it('while memory is short, the server returns pages to the kernel whenever its resident memory has grown', () => {
   const clock = new VirtualClock();
   let [resident, releases] = [0, 0];

@@ -14,13 +14,36 @@ import { usedBytes } from '../../util/used-bytes.ts';
  * times a second.
  */
 const GROWTH_PERCENT = 400;
+const MIN_GROWTH_PERCENT = 25;
+/** V8's own collections must begin before its heap has taken this share of the remaining memory. */
+const GROWTH_SHARE = 1 / 3;
+
+/** The value of V8's flag. It is null until the heap is tuned, because a changed flag invalidates the compile cache. */
+let growthPercent: number | null = null;
 
 /** Tunes V8's heap for a process that works mostly with buffers. */
 export function tuneHeap(): void {
-  setFlagsFromString(`--heap-growing-percent=${GROWTH_PERCENT}`);
+  setGrowth(GROWTH_PERCENT);
   // Requests that wait for the disk look long-lived. V8 would then allocate later requests directly in the old
   // generation (pretenuring), where they would keep their frames alive.
   setFlagsFromString('--no-allocation-site-pretenuring');
+}
+
+function setGrowth(percent: number): void {
+  if (percent !== growthPercent) setFlagsFromString(`--heap-growing-percent=${percent}`);
+  growthPercent = percent;
+}
+
+/**
+ * Makes V8 collect by itself before its garbage fills `leftBytes`. Our own checks run between the ticks of the event
+ * loop, and one tick can leave hundreds of megabytes of garbage, for example by decoding and refusing large transactions.
+ */
+function limitGrowth(leftBytes: number): void {
+  if (growthPercent === null) return;
+  const fitting = (100 * leftBytes * GROWTH_SHARE) / getHeapStatistics().used_heap_size;
+  let percent = GROWTH_PERCENT;
+  while (percent > fitting && percent > MIN_GROWTH_PERCENT) percent /= 2;
+  setGrowth(percent);
 }
 
 const MIB = 1_048_576;
@@ -128,13 +151,20 @@ export interface Heap {
   readonly collect: () => void;
   /** Returns to the kernel the pages that V8 keeps after a collection, and that buffers cannot use. */
   readonly release?: () => void;
+  readonly limitGrowth?: (leftBytes: number) => void;
 }
 
 export function heapOf(headroom: Headroom): Heap {
   const release = (): void => {
     if (heapSizes().objects <= MAX_OBJECT_BYTES) releaseMemory();
   };
-  return { resident: () => headroom.sample.chargedBytes, used: usedBytes, collect: collectGarbage, release };
+  return {
+    resident: () => headroom.sample.chargedBytes,
+    used: usedBytes,
+    collect: collectGarbage,
+    release,
+    limitGrowth,
+  };
 }
 
 /**
@@ -161,6 +191,7 @@ export function collectUnderPressure(
     released = Math.min(released, resident);
     isIdle = clock.monotonicNow() > activeAt + IDLE_AFTER_MS;
     const left = limitBytes - resident;
+    heap.limitGrowth?.(left);
     const untilPressureMs = (limitBytes * PRESSURE_SHARE - resident) / MAX_GROWTH_BYTES_PER_MS;
     const leastMs =
       isIdle || left > AMPLE_BYTES
