@@ -12,10 +12,10 @@ import { endpointOf, listenPortOf } from '../../environment/endpoint.ts';
 import type { Environment, NodeAddress, Route } from '../../environment/environment.ts';
 import { freePorts } from '../../environment/free-ports.ts';
 import { portsOf } from '../../environment/node-context.ts';
-import type { NodeChange } from './forwarder.ts';
+import type { NodeChange } from '../../environment/proxy/forwarder.ts';
+import { ProxyProcess } from '../../environment/proxy/proxy-process.ts';
+import type { ProxyPlan } from '../../environment/proxy/proxy-program.ts';
 import { HiddenNames } from './hidden-names.ts';
-import { ProxyProcess } from './proxy-process.ts';
-import type { ProxyPlan } from './proxy-program.ts';
 import { LOOPBACK } from './route-hook.ts';
 
 /** Puts a proxy in front of every TCP port of the nodes, so that faults can act on the traffic of the test or its clients. */
@@ -79,7 +79,7 @@ export class LinkProxies implements ClientLinks {
       }
     }
     if (plans.length === 0) return;
-    this.#process = new ProxyProcess();
+    this.#process = new ProxyProcess('the proxy between the test and the nodes');
     await this.#process.call('open', plans);
     this.#plans.push(...plans);
   }

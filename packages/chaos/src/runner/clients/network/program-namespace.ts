@@ -11,12 +11,12 @@ import {
   asRunner,
   inNewNetwork,
 } from '../../environment/local/namespaces/namespace-shells.ts';
-import { relayDatagrams } from '../../environment/local/proxy/relay-datagrams.ts';
+import { Forwarder } from '../../environment/proxy/forwarder.ts';
+import { relayDatagrams } from '../../environment/proxy/relay-datagrams.ts';
 import { readSocketTable } from '../../environment/local/socket-table.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../environment/process/cleanup/temporary-folder.ts';
 import { readProcFile } from '../../environment/process/process-table.ts';
 import { runIn, type Shell } from '../../environment/shell.ts';
-import { Forwarder } from './forwarder.ts';
 import type { ListenReport, ListenRequest } from './listener-program.ts';
 import { LOOPBACK } from './route-hook.ts';
 

@@ -59,6 +59,7 @@ function findIn(found: [] | undefined): Promise<unknown> {
   const search = new BypassSearch(
     options,
     async () => true,
+    async (ports) => ports,
     async () => found,
   );
   search.add('n1', [7000, 7001]);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ChaosError } from '../../../errors.ts';
 import type { Bypass } from '../environment.ts';
 import { findBypasses } from './bypasses.ts';
-import { ClosedConnections } from './closed-connections.ts';
+import { ClosedConnections, type ForeignPorts } from './closed-connections.ts';
 import { readConnectionLogs } from './connection-logs.ts';
 import type { LocalNetworkOptions } from './local-network.ts';
 import { listSockets, type NodeSocket } from './node-sockets.ts';
@@ -26,12 +26,13 @@ export class BypassSearch {
   constructor(
     options: LocalNetworkOptions,
     listens: (node: string) => Promise<boolean>,
+    foreign: ForeignPorts,
     list: typeof listSockets = listSockets,
   ) {
     this.#options = options;
     this.#list = list;
     this.#listens = listens;
-    if (options.system.runtime !== 'node') this.#closed = new ClosedConnections();
+    if (options.system.runtime !== 'node') this.#closed = new ClosedConnections(foreign);
   }
 
   add(node: string, ports: readonly number[]): void {
@@ -65,7 +66,7 @@ export class BypassSearch {
     if (sockets === undefined && logged?.isComplete !== true)
       throw new ChaosError('environment_failed', "the nodes' sockets cannot be listed without /proc or lsof");
     const bypasses = findBypasses(sockets ?? []);
-    if (bypasses.length === 0) this.#checkClosed();
+    if (bypasses.length === 0) await this.#checkClosed();
     return bypasses;
   }
 
@@ -92,9 +93,9 @@ export class BypassSearch {
    * Looks for direct connections that have already closed. The clients' port is left out, since a client may be a
    * separate program.
    */
-  #checkClosed(): void {
+  async #checkClosed(): Promise<void> {
     for (const [node, [, ...ports]] of this.#isCut ? this.#ports : []) {
-      const port = this.#closed?.find(ports);
+      const port = await this.#closed?.find(ports);
       if (port !== undefined)
         this.#uncertainty ??= `a process other than the runner, perhaps a node, connected to ${node} directly at port ${port}`;
     }

@@ -1,9 +1,8 @@
-import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import type { Socket } from 'node:net';
-
+import { recordDialledPorts } from '../proxy/dialled-ports.ts';
 import { readSocketTable } from './socket-table.ts';
 
-const CHANNEL = 'net.client.socket';
+/** Returns those of the local `ports` from which no proxy has dialled. */
+export type ForeignPorts = (ports: readonly number[]) => Promise<readonly number[]>;
 
 /**
  * Finds connections that were too short-lived to appear in a listing of the nodes' sockets. Linux keeps a closed
@@ -13,20 +12,12 @@ const CHANNEL = 'net.client.socket';
 export class ClosedConnections {
   /** The ports from which this process has dialled. */
   readonly #own = new Set<number>();
+  readonly stop: () => void = recordDialledPorts(this.#own);
+  readonly #foreign: ForeignPorts;
   #earlier: ReadonlySet<string> = new Set();
 
-  readonly #onSocket = (message: unknown): void => {
-    const { socket } = message as { readonly socket: Socket };
-    // A socket that is destroyed before its `connect` event may still have been connected by the kernel.
-    const remember = (): void => {
-      if (socket.localPort !== undefined) this.#own.add(socket.localPort);
-    };
-    socket.once('connectionAttempt', () => process.nextTick(remember));
-    socket.once('connect', remember);
-  };
-
-  constructor() {
-    subscribe(CHANNEL, this.#onSocket);
+  constructor(foreign: ForeignPorts) {
+    this.#foreign = foreign;
   }
 
   /** Leaves out all connections so far, such as those of a set-up. */
@@ -38,21 +29,18 @@ export class ClosedConnections {
   /**
    * The first of `ports` that has received a connection from another process, where that connection has since closed.
    */
-  find(ports: readonly number[]): number | undefined {
+  async find(ports: readonly number[]): Promise<number | undefined> {
     const closed = (readSocketTable('tcp') ?? []).filter(
       ({ isClosed, localPort, remotePort }) => isClosed && !this.#earlier.has(keyOf(localPort, remotePort)),
     );
-    return ports.find((port) =>
-      closed.some(
-        ({ localPort, remotePort }) =>
-          (localPort === port && !this.#own.has(remotePort)) ||
-          (remotePort === port && !this.#own.has(localPort)),
-      ),
-    );
-  }
-
-  stop(): void {
-    unsubscribe(CHANNEL, this.#onSocket);
+    for (const port of ports) {
+      const callers = closed
+        .filter(({ localPort, remotePort }) => localPort === port || remotePort === port)
+        .map(({ localPort, remotePort }) => (localPort === port ? remotePort : localPort))
+        .filter((caller) => !this.#own.has(caller));
+      if (callers.length > 0 && (await this.#foreign(callers)).length > 0) return port;
+    }
+    return undefined;
   }
 }
 

@@ -40,8 +40,6 @@ export interface LocalNetwork {
   variables(node: string): Readonly<Record<string, string>>;
   /** To be called after a node was started or killed. */
   setRunning(node: string, isRunning: boolean): Promise<void>;
-  /** To be called after a node was paused or resumed. */
-  setPaused?(node: string, isPaused: boolean): void;
   listens(node: string, which: 'first port' | 'any port'): Promise<boolean>;
   /** The sockets that listen on the node's TCP ports; undefined without `/proc`. */
   listeners(node: string): readonly SocketRow[] | undefined;

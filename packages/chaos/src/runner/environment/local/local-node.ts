@@ -167,12 +167,10 @@ export class LocalNode implements EnvironmentNode, HookedNode {
 
   async pause(): Promise<void> {
     await this.process.pause();
-    this.#cluster.network.setPaused?.(this.id, true);
   }
 
   async resume(): Promise<void> {
     this.process.resume();
-    this.#cluster.network.setPaused?.(this.id, false);
   }
 
   async processes(): Promise<ProcessCount | undefined> {

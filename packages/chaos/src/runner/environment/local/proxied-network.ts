@@ -6,8 +6,9 @@ import type { LinkRules } from '../controls/network/link-rules.ts';
 import type { Bypass, Capability, Link, LinkTraffic, NodeAddress } from '../environment.ts';
 import { freePorts } from '../free-ports.ts';
 import { knownNode } from '../known-node.ts';
+import { keyOf } from '../link-key.ts';
 import { clientUrlOf, peerAddressOf, portsOf, tcpPortsOf } from '../node-context.ts';
-import { ProxyNetwork } from './proxy/proxy-network.ts';
+import { ProxyProcess } from '../proxy/proxy-process.ts';
 import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
 import type { NodeLocation } from '../system.ts';
 import { BypassSearch } from './bypass-search.ts';
@@ -23,12 +24,29 @@ const CONNECTION_LOG = fileURLToPath(
   new URL('../../../../src/runner/environment/local/connection-log.cjs', import.meta.url),
 );
 
-/** Nodes on ports of the loopback, with a proxy in every TCP link between them. */
+/**
+ * Nodes on ports of the loopback, with a proxy in every TCP link between them. A cut of a → b holds back everything that
+ * a sends to b, whichever of the two opened the connection. The proxies do not model TCP's acknowledgements: b's
+ * messages still reach a, although a's acknowledgements would not reach b.
+ */
 export class ProxiedNetwork implements LocalNetwork {
   readonly preloads: readonly string[];
   readonly #options: LocalNetworkOptions;
-  readonly #proxies = new ProxyNetwork();
-  readonly rules: LinkRules = this.#proxies.rules;
+  readonly rules: LinkRules = {
+    unsupported: async (action) => {
+      if (action === 'abandon') return 'a proxy cannot leave a connection half-open';
+      return action === 'hide-name' ? 'the nodes look up no names' : undefined;
+    },
+    add: async (id, rule) => {
+      for (const link of rule.links) this.#portsOf(link);
+      await this.#proxies?.call('addRule', id, rule);
+    },
+    count: async (id) => (await this.#proxies?.call('countRule', id)) ?? 0,
+    callers: async () => (await this.#proxies?.call('callers')) ?? [],
+    remove: async (id) => await this.#proxies?.call('removeRule', id),
+  };
+  /** For each link, the ports of its proxies, by the names of the ports that they lead to. */
+  readonly #links = new Map<string, Readonly<Record<string, number>>>();
   readonly #search: BypassSearch;
   readonly #nodes = new Map<string, NodeLocation>();
   /**
@@ -36,13 +54,20 @@ export class ProxiedNetwork implements LocalNetwork {
    * Only Node.js programs can be redirected in this way. Other programs are given the proxy's address.
    */
   readonly #usesNames: boolean;
+  /** Started with the first link. */
+  #proxies: ProxyProcess | undefined;
+  #cut: ReadonlySet<string> = new Set();
 
   constructor(options: LocalNetworkOptions) {
     const { system } = options;
     this.#options = options;
     this.#usesNames = system.runtime === 'node' && system.ports === undefined;
     this.preloads = [CONNECTION_LOG, ...(this.#usesNames ? [PEER_ROUTES] : [])];
-    this.#search = new BypassSearch(options, (id) => this.listens(id, 'first port'));
+    this.#search = new BypassSearch(
+      options,
+      (id) => this.listens(id, 'first port'),
+      async (ports) => (await this.#proxies?.call('foreignPorts', ports)) ?? ports,
+    );
   }
 
   get capability(): Capability {
@@ -60,15 +85,14 @@ export class ProxiedNetwork implements LocalNetwork {
     for (const id of ids) {
       const specs = portsOf(system, id);
       const ports = Object.fromEntries(specs.map(({ name }) => [name, free.shift() as number]));
+      const others = [...this.#nodes.keys()];
       this.#nodes.set(id, { id, host: HOST, ports });
       this.#search.add(
         id,
         tcpPortsOf(this.#options.system, id).map(({ name }) => ports[name] as number),
       );
-      await this.#proxies.add(
-        id,
-        ...this.#proxied(id).map((name) => ({ host: HOST, port: ports[name] as number })),
-      );
+      for (const other of others)
+        await Promise.all([this.#open({ from: id, to: other }), this.#open({ from: other, to: id })]);
     }
     if (this.#usesNames) await Promise.all([...this.#nodes.keys()].map((id) => this.#writeRoutes(id)));
   }
@@ -111,14 +135,8 @@ export class ProxiedNetwork implements LocalNetwork {
     };
   }
 
-  setRunning(id: string): Promise<void> {
-    // A pause ends with the node's process.
-    this.setPaused(id, false);
+  setRunning(): Promise<void> {
     return Promise.resolve();
-  }
-
-  setPaused(id: string, isPaused: boolean): void {
-    this.#proxies.setPaused(id, isPaused);
   }
 
   async listens(id: string, which: 'first port' | 'any port'): Promise<boolean> {
@@ -140,12 +158,15 @@ export class ProxiedNetwork implements LocalNetwork {
   }
 
   async cut(links: readonly Link[]): Promise<void> {
-    this.#proxies.cut(links);
+    for (const link of links) this.#portsOf(link);
+    await this.#proxies?.call('cut', links);
+    this.#cut = new Set(links.map(keyOf));
     this.#search.setCut(links.length > 0);
   }
 
-  witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
-    return Promise.resolve(this.#proxies.traffic());
+  async witness(): Promise<ReadonlyMap<string, LinkTraffic>> {
+    const traffic = await this.#proxies?.call('traffic');
+    return new Map([...this.#links.keys()].map((key) => [key, traffic?.[key] ?? { arrived: 0, lost: 0 }]));
   }
 
   async bypasses(): Promise<readonly Bypass[]> {
@@ -153,27 +174,38 @@ export class ProxiedNetwork implements LocalNetwork {
   }
 
   async probe(link: Link): Promise<boolean> {
-    return this.#proxies.passes(link);
+    this.#portsOf(link);
+    return !this.#cut.has(keyOf(link));
   }
 
   async stop(): Promise<void> {
     this.#search.stop();
-    await this.#proxies.stop();
+    await this.#proxies?.stop();
   }
 
-  /** The names of a node's ports that have proxies. */
-  #proxied(id: string): readonly string[] {
+  /** Starts a proxy for each port at which `from` may dial `to`. */
+  async #open({ from, to }: Link): Promise<void> {
     const { system } = this.#options;
-    return system.ports === undefined ? ['peer'] : tcpPortsOf(system, id).map(({ name }) => name);
+    const names = system.ports === undefined ? ['peer'] : tcpPortsOf(system, to).map(({ name }) => name);
+    const ports: Record<string, number> = {};
+    for (const name of names) {
+      this.#proxies ??= new ProxyProcess('the proxy between the nodes');
+      const port = this.listenAt(to).ports[name] as number;
+      ports[name] = await this.#proxies.call('openPeer', { from, to, host: HOST, port });
+    }
+    this.#links.set(keyOf({ from, to }), ports);
+  }
+
+  /** Throws a `RangeError` unless the link joins two nodes. */
+  #portsOf(link: Link): Readonly<Record<string, number>> {
+    const ports = this.#links.get(keyOf(link));
+    if (ports === undefined) throw new RangeError(`expected a link between two nodes, found ${keyOf(link)}`);
+    return ports;
   }
 
   #throughProxies(link: Link): NodeLocation {
     const node = this.listenAt(link.to);
-    if (link.from === link.to) return node;
-    const proxies = this.#proxied(link.to).map(
-      (name, index) => [name, this.#proxies.port(link, index)] as const,
-    );
-    return { ...node, ports: { ...node.ports, ...Object.fromEntries(proxies) } };
+    return link.from === link.to ? node : { ...node, ports: { ...node.ports, ...this.#portsOf(link) } };
   }
 
   /**

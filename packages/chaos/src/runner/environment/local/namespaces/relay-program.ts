@@ -7,9 +7,9 @@
 import type { Socket as DatagramSocket } from 'node:dgram';
 import { connect, Server } from 'node:net';
 
-import { Connection, type Channel } from '../proxy/connection.ts';
-import type { HostPort } from '../proxy/link-proxy.ts';
-import { relayDatagrams } from '../proxy/relay-datagrams.ts';
+import type { HostPort } from '../../proxy/forwarder.ts';
+import { Pipe } from '../../proxy/pipe.ts';
+import { relayDatagrams } from '../../proxy/relay-datagrams.ts';
 
 /** `open` is sent with a listening socket. `close` closes all listening sockets of a node. */
 export type RelayRequest =
@@ -18,8 +18,6 @@ export type RelayRequest =
 
 /** `done` is sent once when the process has started, and then in reply to each request, in order. */
 export type RelayReport = { readonly type: 'done' } | { readonly type: 'refused'; readonly node: string };
-
-const OPEN: Channel = { isOpen: () => true, carried: { arrived: 0, lost: 0 } };
 
 const listeners = new Map<string, (Server | DatagramSocket)[]>();
 const ignore = (): void => undefined;
@@ -33,7 +31,8 @@ function relayStreams(server: Server, node: string, target: HostPort): void {
     upstream.on('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'ECONNREFUSED') report({ type: 'refused', node });
     });
-    new Connection(client, upstream, { forward: OPEN, backward: OPEN }, ignore);
+    new Pipe(client, upstream);
+    new Pipe(upstream, client);
   });
 }
 

@@ -2,8 +2,8 @@ import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
-import { reset } from '../proxy/connection.ts';
-import type { HostPort } from '../proxy/link-proxy.ts';
+import type { HostPort } from '../../proxy/forwarder.ts';
+import { reset } from '../../proxy/reset.ts';
 import type { Shell } from '../../shell.ts';
 import type { PortSpec } from '../../system.ts';
 import { NamespaceHolder, nodeProgram } from './namespace-holder.ts';

@@ -1,26 +1,31 @@
-// Applies rules and shapes to the connections between the test and the nodes. A proxy sees streams rather than packets,
-// so it imitates the effect of each fault on a TCP stream: the bytes keep their order, and a lost packet arrives late.
+// Applies rules and shapes to the connections through the proxies. A proxy sees streams rather than packets, so it
+// imitates the effect of each fault on a TCP stream: the bytes keep their order, and a lost packet arrives late.
 import type { Socket } from 'node:net';
 
-import type { ClientBytes } from '../../environment/controls/network/client-link.ts';
+import type { ClientBytes } from '../controls/network/client-link.ts';
 import {
   covers,
   coversConnection,
   TEST,
   type LinkRule,
   type PortLink,
-} from '../../environment/controls/network/link-rules.ts';
-import { combineShapes, needsQueue } from '../../environment/controls/network/link-shape.ts';
-import type { LinkShape, ShapedTraffic } from '../../environment/controls/network/traffic.ts';
-import { keyOf } from '../../environment/link-key.ts';
-import { reset } from '../../environment/local/proxy/connection.ts';
+} from '../controls/network/link-rules.ts';
+import { combineShapes, needsQueue } from '../controls/network/link-shape.ts';
+import type { LinkShape, ShapedTraffic } from '../controls/network/traffic.ts';
+import type { Link, LinkTraffic } from '../environment.ts';
+import { keyOf } from '../link-key.ts';
 import { Pipe, type Conditions, type Packet } from './pipe.ts';
+import { reset } from './reset.ts';
 
 /** The payload of a TCP segment on Ethernet. */
 const SEGMENT_BYTES = 1460;
 /** Linux waits at least this long before it sends a segment again, and twice as long each further time. */
 const RETRANSMIT_MS = 200;
 const MAX_RETRANSMIT_MS = 120_000;
+/** The number of bytes that a packet filter would count for a lost connection attempt. */
+const SYN_BYTES = 60;
+/** The id of the rule that `cut` replaces. */
+const CUT = '@cut';
 
 interface RuleEntry extends LinkRule {
   count: number;
@@ -35,7 +40,7 @@ interface ShapeEntry {
 }
 
 interface Carried {
-  /** From the test to the node. */
+  /** From the end that has dialled. */
   readonly link: PortLink;
   readonly sockets: readonly Socket[];
   readonly pipes: readonly Pipe[];
@@ -46,12 +51,13 @@ export class ImpairedLinks {
   readonly #shapes = new Map<string, ShapeEntry>();
   readonly #connections = new Set<Carried>();
   readonly #bytes = new Map<string, Record<keyof ClientBytes, number>>();
+  readonly #traffic = new Map<string, Record<keyof LinkTraffic, number>>();
   /** The node-side sockets of the connections whose next response will be lost. */
   #breaking = new WeakSet<Socket>();
   #changedAt = 0;
 
   /**
-   * Carries one connection. `link` leads from the test to the port on which the node listens. `dial` connects the
+   * Carries one connection. `link` leads from the client to the port on which the node listens. `dial` connects the
    * socket `node` to that port.
    */
   carry(link: PortLink, client: Socket, node: Socket, dial: () => void): void {
@@ -63,6 +69,7 @@ export class ImpairedLinks {
       if (resets.length === 0) dial();
       else node.destroy(new Error('a fault resets the connection'));
     };
+    this.#countLoss(link, 1, SYN_BYTES);
     const sockets = [client, node] as const;
     const pipes = [
       new Pipe(client, node, this.#conditions(link, sockets), dialOrReset),
@@ -80,6 +87,20 @@ export class ImpairedLinks {
   /** Whether the link is blocked in either direction, so that an attempt to connect gets no answer. */
   isCut(link: PortLink): boolean {
     return this.#isBlocked(link) || this.#isBlocked(reverse(link));
+  }
+
+  /** Cuts exactly these links, independently of the rules, and begins a new count of the traffic. */
+  cut(links: readonly Link[]): void {
+    this.#traffic.clear();
+    this.addRule(CUT, { action: 'drop', links });
+  }
+
+  /**
+   * The traffic since the last call of `cut`, by direction. Bytes that are held back count as lost, as their packets
+   * would, and count again when they arrive.
+   */
+  traffic(): Record<string, LinkTraffic> {
+    return Object.fromEntries(this.#traffic);
   }
 
   addRule(id: string, rule: LinkRule): void {
@@ -153,7 +174,7 @@ export class ImpairedLinks {
         if (cuts.length + shapes.length > 0) bytes.held += chunk.length;
         const isSegmented = shapes.some(({ shape }) => (shape.bitsPerSecond ?? shape.loss) !== undefined);
         const packets = isSegmented ? segmentsOf(chunk) : [chunk];
-        for (const cut of cuts) cut.count += packets.length;
+        this.#countLoss(link, packets.length, chunk.length);
         for (const { shape, counts } of shapes) {
           if (shape.loss === 1) counts.dropped += packets.length;
           counts.packets += packets.length;
@@ -164,6 +185,7 @@ export class ImpairedLinks {
       leavesAt: (packet) => (this.#isBlocked(link) ? Infinity : this.#leavesAt(link, packet)),
       arrivesAt: (leftAt) => (this.#isBlocked(link) ? Infinity : leftAt + this.#travelMs(link)),
       onDelivered: ({ sentAt, length }) => {
+        this.#trafficOf(link).arrived += length;
         for (const { shape, counts } of this.#shapesOf(link)) {
           if (length === 0 || !needsQueue(shape)) continue;
           counts.delayed += 1;
@@ -171,6 +193,18 @@ export class ImpairedLinks {
         }
       },
     };
+  }
+
+  #countLoss(link: PortLink, packets: number, bytes: number): void {
+    const cuts = this.#cutsOf(link);
+    for (const cut of cuts) cut.count += packets;
+    if (cuts.length > 0) this.#trafficOf(link).lost += bytes;
+  }
+
+  #trafficOf(link: Link): Record<keyof LinkTraffic, number> {
+    const traffic = this.#traffic.get(keyOf(link)) ?? { arrived: 0, lost: 0 };
+    this.#traffic.set(keyOf(link), traffic);
+    return traffic;
   }
 
   #leavesAt(link: PortLink, { sentAt, length }: Packet): number {

@@ -2,12 +2,11 @@ import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../errors.ts';
 import { keepAliveUntil } from '../../../util/keep-alive.ts';
-import { nodeProgram } from '../../environment/local/namespaces/namespace-holder.ts';
-import { Child } from '../../environment/process/child.ts';
+import { nodeProgram } from '../local/namespaces/namespace-holder.ts';
+import { Child } from '../process/child.ts';
 import type { ProxyCalls, ProxyRequest, ProxyResponse } from './proxy-program.ts';
 
 const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
-const SUBJECT = 'the proxy between the test and the nodes';
 
 /** The runner's side of `proxy-program.ts`. */
 export class ProxyProcess {
@@ -18,10 +17,13 @@ export class ProxyProcess {
     env: { ...process.env, NODE_OPTIONS: '' },
   }).unref();
   readonly #pending = new Map<number, (response: Omit<ProxyResponse, 'id'>) => void>();
+  readonly #subject: string;
   #count = 0;
   #endReason: string | undefined;
 
-  constructor() {
+  /** `subject` names the process in errors. */
+  constructor(subject: string) {
+    this.#subject = subject;
     this.#child.process.on('message', (response: ProxyResponse) =>
       this.#pending.get(response.id)?.(response),
     );
@@ -45,7 +47,7 @@ export class ProxyProcess {
     });
     const { result, error } = await keepAliveUntil(response);
     this.#pending.delete(request.id);
-    if (error !== undefined) throw new ChaosError('environment_failed', `${SUBJECT}: ${error}`);
+    if (error !== undefined) throw new ChaosError('environment_failed', `${this.#subject}: ${error}`);
     return result as Awaited<ReturnType<ProxyCalls[Method]>>;
   }
 

@@ -2,13 +2,17 @@ import { once } from 'node:events';
 import { Socket, type Server } from 'node:net';
 
 import { retry } from '../../../util/retry.ts';
-import type { HostPort } from '../../environment/local/proxy/link-proxy.ts';
 import { Pipe } from './pipe.ts';
 
 const POLL_MS = 100;
 const PROBE_MS = 1000;
 /** A relay that keeps a connection open for this long has reached its node. */
 const RELAY_MS = 1000;
+
+export interface HostPort {
+  readonly host: string;
+  readonly port: number;
+}
 
 export interface Target extends HostPort {
   /** Whether it accepts connections on behalf of the node, and closes them if the node refuses, as Docker's userland proxy does. */

@@ -1,14 +1,16 @@
-// The process that runs the proxies between the test and the nodes. In the test's own process, the proxies would stall
-// whenever the test blocks, as in `execSync('psql …')`, or uses fake timers. This process exits with the runner,
-// because the kernel then closes the IPC channel between them.
+// The process that runs the proxies, either between the test and the nodes or among the nodes. In the test's own
+// process, the proxies would stall whenever the test blocks, as in `execSync('psql …')`, or uses fake timers. An attempt
+// to connect to a paused node would also keep that process alive. This process exits with the runner, because the kernel
+// then closes the IPC channel between them.
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 
 import { messageOf } from '../../../errors.ts';
-import { TEST, type PortLink } from '../../environment/controls/network/link-rules.ts';
-import type { HostPort } from '../../environment/local/proxy/link-proxy.ts';
-import { Forwarder, type NodeChange, type Target } from './forwarder.ts';
+import { TEST, type PortLink } from '../controls/network/link-rules.ts';
+import { recordDialledPorts } from './dialled-ports.ts';
+import { Forwarder, type HostPort, type NodeChange, type Target } from './forwarder.ts';
 import { ImpairedLinks } from './impaired-links.ts';
+import { PeerListeners, type PeerLink } from './peer-listeners.ts';
 
 export interface ProxyPlan {
   readonly node: string;
@@ -18,8 +20,26 @@ export interface ProxyPlan {
   readonly target: Target;
 }
 
+const dialledPorts = new Set<number>();
+recordDialledPorts(dialledPorts);
+
 class Proxies extends ImpairedLinks {
   readonly #forwarders = new Map<Forwarder, PortLink>();
+  readonly #peers = new PeerListeners(this);
+
+  /** Returns the port that leads over the link. */
+  openPeer(link: PeerLink): Promise<number> {
+    return this.#peers.open(link);
+  }
+
+  callers(): PeerLink[] {
+    return [...this.#peers.dialled];
+  }
+
+  /** Those of the local `ports` from which no proxy has dialled. */
+  foreignPorts(ports: readonly number[]): number[] {
+    return ports.filter((port) => !dialledPorts.has(port));
+  }
 
   async open(plans: readonly ProxyPlan[]): Promise<void> {
     for (const { node, port, listenAt, target } of plans) {

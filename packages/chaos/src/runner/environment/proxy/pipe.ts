@@ -2,7 +2,7 @@
 // retransmit them until the link has healed.
 import type { Socket } from 'node:net';
 
-import { resetAfterWrites } from '../../environment/local/proxy/connection.ts';
+import { resetAfterWrites } from './reset.ts';
 import { TimedQueue } from './timed-queue.ts';
 
 /** A sender is paused once this many of its bytes are held, as by a full TCP window. */

@@ -1,6 +1,6 @@
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 
-import type { HostPort } from './link-proxy.ts';
+import type { HostPort } from './forwarder.ts';
 
 /**
  * UDP has no connections that close, so beyond this many clients, the client that has been silent for longest is
