@@ -4,14 +4,11 @@ import { join } from 'node:path';
 
 import { expect, it, onTestFinished } from 'vitest';
 
-import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import { chooseEnvironment } from '../../environment/choose-environment.ts';
 import { defineSystem } from '../../environment/define-system.ts';
 import { executeExperiment } from '../../run/run-experiment.ts';
 import { clientOf } from '../../run/testing/memory-store.test.support.ts';
 import { nemesis } from '../make-nemesis.ts';
-
-useVirtualTime();
 
 it('the preflight check reports the faults that cannot be injected, before any node starts', async () => {
   const store = await mkdtemp(join(tmpdir(), 'seaworthy-preflight-'));
