@@ -1,5 +1,10 @@
-import { recordDialledPorts } from '../proxy/dialled-ports.ts';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import type { Socket } from 'node:net';
+
+import { recordDialledPort } from '../proxy/dialled-port.ts';
 import { readSocketTable } from './socket-table.ts';
+
+const CHANNEL = 'net.client.socket';
 
 /** Returns those of the local `ports` from which no proxy has dialled. */
 export type ForeignPorts = (ports: readonly number[]) => Promise<readonly number[]>;
@@ -12,12 +17,16 @@ export type ForeignPorts = (ports: readonly number[]) => Promise<readonly number
 export class ClosedConnections {
   /** The ports from which this process has dialled. */
   readonly #own = new Set<number>();
-  readonly stop: () => void = recordDialledPorts(this.#own);
   readonly #foreign: ForeignPorts;
   #earlier: ReadonlySet<string> = new Set();
 
+  readonly #onSocket = (message: unknown): void => {
+    recordDialledPort((message as { readonly socket: Socket }).socket, this.#own);
+  };
+
   constructor(foreign: ForeignPorts) {
     this.#foreign = foreign;
+    subscribe(CHANNEL, this.#onSocket);
   }
 
   /** Leaves out all connections so far, such as those of a set-up. */
@@ -41,6 +50,10 @@ export class ClosedConnections {
       if (callers.length > 0 && (await this.#foreign(callers)).length > 0) return port;
     }
     return undefined;
+  }
+
+  stop(): void {
+    unsubscribe(CHANNEL, this.#onSocket);
   }
 }
 

@@ -41,12 +41,12 @@ class End {
   }
 }
 
-const system = defineSystem({ name: 'ends', ports: { peer: 7000 }, command: () => ['unused'] });
+const system = defineSystem({ name: 'ends', ports: { client: 7000, peer: 7001 }, command: () => ['unused'] });
 const network = new ProxiedNetwork({ system, firstPort: undefined, scratch: tmpdir(), pidsOf: () => [] });
 const ends: End[] = [];
 const servers: Server[] = [];
 
-beforeAll(() => network.add(['a', 'b']));
+beforeAll(() => network.add(['a', 'b', 'c']));
 afterEach(async () => {
   for (const { socket } of ends.splice(0)) socket.destroy();
   for (const server of servers.splice(0)) server.close();
@@ -87,7 +87,7 @@ describe('without a fault, a proxy', () => {
       await a.receives(text);
       a.socket.write(`${text}${text}`);
       await b.receives(`${text}${text}`);
-      expect(Object.fromEntries(await network.witness())).toEqual({
+      expect(Object.fromEntries(await network.witness())).toMatchObject({
         'a>b': { arrived: 2 * text.length, lost: 0 },
         'b>a': { arrived: text.length, lost: 0 },
       });
@@ -219,9 +219,22 @@ describe('a cut', () => {
     expect(await loss(AB)).toBe(4);
   });
 
+  it.runIf(process.platform === 'linux')(
+    'does not take a closed connection of a proxy for a bypass',
+    async () => {
+      await network.cut([{ from: 'a', to: 'c' }]);
+      const [a, b] = await pair();
+      a.socket.end();
+      await b.ends();
+      b.socket.end();
+      await a.ends();
+      expect(await network.bypasses()).toEqual([]);
+    },
+  );
+
   it('shows in the probes, and must name a link between two nodes', async () => {
     await network.cut([AB]);
     expect([await network.probe(AB), await network.probe(BA)]).toEqual([false, true]);
-    await expect(network.cut([{ from: 'a', to: 'c' }])).rejects.toThrow(/a>c/);
+    await expect(network.cut([{ from: 'a', to: 'x' }])).rejects.toThrow(/a>x/);
   });
 });

@@ -3,6 +3,7 @@ import { createServer, Socket, type AddressInfo } from 'node:net';
 
 import { poll } from '../../../util/retry.ts';
 import type { Link } from '../environment.ts';
+import { recordDialledPort } from './dialled-port.ts';
 import type { HostPort } from './forwarder.ts';
 import type { ImpairedLinks } from './impaired-links.ts';
 
@@ -19,7 +20,9 @@ export type PeerLink = Link & HostPort;
  */
 export class PeerListeners {
   /** The links on which a node has dialled. */
-  readonly dialled = new Set<PeerLink>();
+  readonly dialled: Set<PeerLink> = new Set();
+  /** The ports from which the proxies have dialled. */
+  readonly localPorts: Set<number> = new Set();
   readonly #links: ImpairedLinks;
   /** The ports of the nodes that have ever accepted a connection. */
   readonly #started = new Set<number>();
@@ -58,7 +61,7 @@ export class PeerListeners {
   }
 
   #socketTo({ port }: PeerLink): Socket {
-    return new Socket({ allowHalfOpen: true })
+    return recordDialledPort(new Socket({ allowHalfOpen: true }), this.localPorts)
       .setNoDelay()
       .on('error', ignore)
       .once('connect', () => this.#started.add(port));

@@ -7,7 +7,6 @@ import { createServer, type Server } from 'node:net';
 
 import { messageOf } from '../../../errors.ts';
 import { TEST, type PortLink } from '../controls/network/link-rules.ts';
-import { recordDialledPorts } from './dialled-ports.ts';
 import { Forwarder, type HostPort, type NodeChange, type Target } from './forwarder.ts';
 import { ImpairedLinks } from './impaired-links.ts';
 import { PeerListeners, type PeerLink } from './peer-listeners.ts';
@@ -19,9 +18,6 @@ export interface ProxyPlan {
   readonly listenAt: HostPort;
   readonly target: Target;
 }
-
-const dialledPorts = new Set<number>();
-recordDialledPorts(dialledPorts);
 
 class Proxies extends ImpairedLinks {
   readonly #forwarders = new Map<Forwarder, PortLink>();
@@ -38,7 +34,7 @@ class Proxies extends ImpairedLinks {
 
   /** Those of the local `ports` from which no proxy has dialled. */
   foreignPorts(ports: readonly number[]): number[] {
-    return ports.filter((port) => !dialledPorts.has(port));
+    return ports.filter((port) => !this.#peers.localPorts.has(port));
   }
 
   async open(plans: readonly ProxyPlan[]): Promise<void> {
