@@ -12,6 +12,9 @@ import type { FaultTarget } from '../aim-fault.ts';
 import { PLACES, type Place } from './places.test.support.ts';
 import * as feel from './senses.test.support.ts';
 
+// A changed copy of a built-in fault counts as a user's definition, which cannot have these fields.
+const { extraMs: _extraMs, traitsOf: _traitsOf, finishSteps: _finishSteps, ...roundDefinition } = randomRound;
+
 export interface Row {
   /** Default: the fault that has the row's name. */
   readonly fault?: Fault;
@@ -150,7 +153,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'sequence-slow-elections': { felt: [feel.silence(1), feel.restarts(0)] },
   'sequence-clock-restarts': { ...CLOCK, felt: [feel.skew('wallMs', -119_000), feel.restarts('some')] },
   'random-round': {
-    fault: { ...randomRound, plan: () => PAUSED_AND_KILLED },
+    fault: { ...roundDefinition, plan: () => PAUSED_AND_KILLED },
     felt: [feel.silence(1), feel.restarts('some')],
   },
 };
