@@ -153,6 +153,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'sequence-slow-elections': { felt: [feel.silence(1), feel.restarts(0)] },
   'sequence-clock-restarts': { ...CLOCK, felt: [feel.skew('wallMs', -119_000), feel.restarts('some')] },
   'random-round': {
+    ...NODE,
     fault: { ...roundDefinition, plan: () => PAUSED_AND_KILLED },
     felt: [feel.silence(1), feel.restarts('some')],
   },
