@@ -175,7 +175,7 @@ describe('a bank', () => {
     [[10, 10, 10], 'invalid'],
     [[8, 11, 11], 'invalid'],
   ])('that ends with the balances %j is %s', (balances, verdict) => {
-    const result = judge(new BankDurabilityCheck(0), [
+    const result = judge(new BankDurabilityCheck({ 0: 10, 1: 10, 2: 10 }, 0), [
       ['init', '', { 0: 10, 1: 10, 2: 10 }],
       transfer(0, 1, 3),
       transfer(1, 2, 4, UNKNOWN),
@@ -192,7 +192,7 @@ describe('a bank', () => {
     [6, 13, 'valid'],
   ])('with %i accounts and %i transfers of unknown outcome is %s', (accounts, unknown, verdict) => {
     const initial = { ...Array.from({ length: accounts }, () => 10) } as unknown as Record<string, number>;
-    const result = judge(new BankDurabilityCheck(0), [
+    const result = judge(new BankDurabilityCheck(initial, 0), [
       ['init', '', initial],
       transfer(0, 1, 3),
       ...Array.from({ length: unknown }, () => transfer(2, 3, 1, UNKNOWN)),

@@ -26,6 +26,7 @@ import { OPERATION_TIMEOUT_MS, Run, START_TIMEOUT_MS } from './run.ts';
 import { CallGuard } from './setup/call-guard.ts';
 import { checkExperiment } from './setup/check-experiment.ts';
 import type { Experiment } from './setup/experiment.ts';
+import { fitAccounts } from './setup/fit-accounts.ts';
 import { guardEnvironment } from './setup/guard-environment.ts';
 import { makeEnvironment } from './setup/make-environment.ts';
 import { concludeAndStore, reasonOfFailure, type SystemChecks } from './storing/check-and-report.ts';
@@ -112,7 +113,7 @@ export async function executeExperiment(
   checkOptions('runExperiment', runOptions, options);
   checkExperiment(experiment);
   const printing = { ...options, ...(options.output && { output: printableOutput(options.output) }) };
-  const prepared = await prepareRun(experiment, printing, extensions);
+  const prepared = await prepareRun(fitAccounts(experiment, policyOfRun(experiment)), printing, extensions);
   const { record, errors } = await performRun(prepared, printing, extensions.failure);
   return await finishRun(prepared, record, errors, extensions, printing.output);
 }

@@ -14,6 +14,7 @@ import { toExperiment } from '../../test-file/to-experiment.ts';
 import { workloads } from '../../workloads/workloads.ts';
 import { executeExperiment } from '../run-experiment.ts';
 import type { Experiment } from './experiment.ts';
+import { fitAccounts } from './fit-accounts.ts';
 import { makeEnvironment } from './make-environment.ts';
 
 type Fields = Partial<TestDefinition>;
@@ -44,11 +45,8 @@ async function answerTo(fields: Fields, name?: 'compose'): Promise<string> {
         throw new Error(ACCEPTED);
       },
     };
-    await makeEnvironment(
-      experiment,
-      { nodes: [], runId: '', directory: '' },
-      policyOf(experiment.nemesis, experiment),
-    );
+    const policy = policyOf(experiment.nemesis, experiment);
+    await makeEnvironment(fitAccounts(experiment, policy), { nodes: [], runId: '', directory: '' }, policy);
   } catch (error) {
     return (error as Error).message;
   }
@@ -142,12 +140,15 @@ describe('a named fault', () => {
   });
 });
 
-it.each<[string, Fields]>([
-  ['only two accounts', { workload: workloads.bank({ accounts: 2 }) }],
-  ['many clients', { workload: 'bank', concurrency: 50 }],
-  ['a long run', { workload: 'bank', timeLimit: '1h' }],
-  ['a thorough run', { workload: 'bank', thorough: true }],
-])('a bank with %s is told how many accounts it needs', async (_, fields) => {
-  const accounts = Number(/workloads\.bank\(\{ accounts: (\d+) \}\),$/.exec(await answerTo(fields))?.[1]);
+it.each<[string, number, Fields]>([
+  ['only two accounts', 2, {}],
+  ['many clients', 5, { concurrency: 50 }],
+  ['a long run', 5, { timeLimit: '1h' }],
+  ['a thorough run', 5, { thorough: true }],
+  ['a thorough run at another level', 5, { thorough: true, isolation: 'serializable' }],
+])('a bank with %s is refused only for accounts that the test has chosen', async (_, chosen, fields) => {
+  const refusal = await answerTo({ ...fields, workload: workloads.bank({ accounts: chosen }) });
+  const accounts = Number(/workloads\.bank\(\{ accounts: (\d+).* \}\),$/.exec(refusal)?.[1]);
   expect(await answerTo({ ...fields, workload: workloads.bank({ accounts }) })).toBe(ACCEPTED);
+  expect(await answerTo({ ...fields, workload: 'bank' })).toBe(ACCEPTED);
 });

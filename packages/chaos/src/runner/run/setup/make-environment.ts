@@ -1,14 +1,9 @@
 // Refuses a run that could not be conclusive before anything is built or started, and says which line to add.
-import { ChaosError } from '../../../errors.ts';
 import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
 import type { Outline } from '../../nemesis/interface/nemesis.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { servicesOf } from '../../nemesis/planning/services-of.ts';
-import { THOROUGH_MS } from '../../nemesis/planning/thorough-plan.ts';
-import { findMissingAccounts } from '../../workloads/bank/bank-workload.ts';
-import { lineWithOptions } from '../../workloads/built-in.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
-import type { Workload } from '../../workloads/workload.ts';
 import { checkEnvironment } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { requireDoneOfApplication } from './require-done.ts';
@@ -20,10 +15,9 @@ export async function makeEnvironment(
   policy: Policy,
 ): Promise<Environment> {
   const { nemesis, seed, timeLimitSeconds, waive = [] } = experiment;
-  // Without faults, no worker gets stuck and no transfer is interrupted.
+  // Without faults, no worker gets stuck.
   const workload =
     nemesis === undefined || nemesis.names?.length === 0 ? undefined : resolveWorkload(experiment);
-  if (workload !== undefined && !waive.includes('durability')) requireAccounts(workload, experiment, policy);
   const checkOutline = (outline: Outline): void => {
     if (workload !== undefined && !waive.includes('liveness') && servicesOf(outline) !== undefined)
       requireDoneOfApplication(workload);
@@ -40,19 +34,4 @@ export async function makeEnvironment(
     await environment.stop().catch(() => undefined);
     throw error;
   }
-}
-
-function requireAccounts(
-  workload: Workload,
-  { concurrency, timeLimitSeconds }: Experiment,
-  policy: Policy,
-): void {
-  const seconds =
-    policy.depth === 'thorough' && policy.choosesDuration ? THOROUGH_MS / 1000 : timeLimitSeconds;
-  const accounts = findMissingAccounts(workload, concurrency, seconds);
-  if (accounts === undefined) return;
-  throw new ChaosError(
-    'bad_arguments',
-    `accounts: the bank has too few accounts for ${concurrency} clients and ${seconds} s of faults, because each transfer of unknown outcome can hide a loss in its two accounts. Write this line in the test file, and import workloads from @seaworthy/chaos/runner:\n  ${lineWithOptions(workload, { accounts: String(accounts) })}`,
-  );
 }

@@ -2,8 +2,7 @@ import { findBankFault } from '@seaworthy/porcupine/internal';
 
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import { OperationCheck } from '../../checkers/operation-check.ts';
-
-export type Balances = Readonly<Record<string, number>>;
+import { BankAccounts, type Balances } from './bank-accounts.ts';
 
 /** The kinds of anomalies that the isolation level allows. */
 type Allowed = Readonly<Record<string, boolean>>;
@@ -12,7 +11,7 @@ type Allowed = Readonly<Record<string, boolean>>;
  * Transfers move money but never create or destroy it, so every read must find the same accounts with the same total.
  */
 export class BankCheck extends OperationCheck {
-  readonly #initial: Balances;
+  readonly #accounts: BankAccounts;
   readonly #allowsOverdraft: boolean;
   readonly #allowed: Allowed;
   /**
@@ -25,12 +24,13 @@ export class BankCheck extends OperationCheck {
 
   constructor(initial: Balances, allowsOverdraft: boolean, allowed: Allowed) {
     super('reads', 'transfers', 'wrong totals');
-    this.#initial = initial;
+    this.#accounts = new BankAccounts(initial);
     this.#allowsOverdraft = allowsOverdraft;
     this.#allowed = allowed;
   }
 
   protected completed(operation: CompletedOperation): void {
+    if (this.#accounts.observe(operation)) this.#informed.clear();
     if (operation.type !== 'ok') return;
     if (operation.f === 'transfer') this.findings.count('transfers');
     if (operation.f === 'read') this.#read(operation);
@@ -50,17 +50,18 @@ export class BankCheck extends OperationCheck {
     };
     this.findings.count('reads');
     this.#hasFinalRead ||= final;
-    const accounts = Object.keys(this.#initial);
+    const { initial } = this.#accounts;
+    const accounts = Object.keys(initial);
     const missing = accounts.find((account) => balances[account] === undefined);
     if (missing !== undefined) {
       if (final || this.#informed.has(process)) report('missing accounts', `lacks the account ${missing}`);
       return;
     }
     this.#informed.add(process);
-    this.#hasChanged ||= accounts.some((account) => balances[account] !== this.#initial[account]);
+    this.#hasChanged ||= accounts.some((account) => balances[account] !== initial[account]);
     const fault = findBankFault(balances, {
       accounts,
-      total: sum(this.#initial),
+      total: sum(initial),
       negativeBalances: this.#allowsOverdraft,
     });
     if (fault !== undefined)

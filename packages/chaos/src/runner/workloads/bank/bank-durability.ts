@@ -1,6 +1,6 @@
 import type { CompletedOperation } from '../../history/completed-operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Balances } from './bank-check.ts';
+import { BankAccounts, type Balances } from './bank-accounts.ts';
 import { ConvergenceCheck } from '../../checkers/convergence-check.ts';
 import { Unreached } from '../../checkers/unreached.ts';
 
@@ -32,6 +32,7 @@ export function accountsFor(excuses: number): number {
  * Checking the total is not enough, because a bank that forgets whole transfers keeps its total.
  */
 export class BankDurabilityCheck extends ConvergenceCheck<null> {
+  readonly #accounts: BankAccounts;
   readonly #unreached = new Unreached();
   readonly #unknown: Transfer[] = [];
   /** By account: its balance after the acknowledged transfers. */
@@ -39,8 +40,9 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
   /** Set if the test has added operations of its own, which may change balances too. */
   #hasOtherWrites = false;
 
-  constructor(convergenceMs: number) {
+  constructor(initial: Balances, convergenceMs: number) {
     super(() => null, convergenceMs);
+    this.#accounts = new BankAccounts(initial);
   }
 
   override observe(event: HistoryEvent): void {
@@ -52,6 +54,7 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
     const { f, key, type, value, final } = operation;
     const isUnreached = this.#unreached.isUnreached(operation, this.isReplay);
     this.states.get('');
+    this.#accounts.observe(operation);
     if (f === 'init') this.#expected = Object.values(value as Balances);
     else if (f === 'read' && type === 'ok' && final) this.#read({ ...operation, key: '' });
     else if (f !== 'transfer' || key !== '') this.#hasOtherWrites ||= f !== 'read';
@@ -65,19 +68,20 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
   protected override unknownReason(): string | undefined {
     if (this.#hasOtherWrites) return undefined;
     const excuses = this.#countExcuses();
-    const accounts = Math.max(1, this.#expected.length - PROBE_ACCOUNTS);
+    const accounts = Math.max(1, this.#accounts.count - PROBE_ACCOUNTS);
     if (excuses <= EXCUSES_PER_ACCOUNT * accounts || this.mayLose) return super.unknownReason();
     return `${excuses} transfers of unknown outcome could hide a lost transfer; answer fail for a transfer that certainly did not happen, or give the bank at least ${accountsFor(excuses)} accounts`;
   }
 
   #countExcuses(): number {
-    const hasOthers = this.#expected.length > PROBE_ACCOUNTS;
+    const hasOthers = this.#accounts.count > PROBE_ACCOUNTS;
     return this.#unknown.filter((transfer) => !hasOthers || lastAccount(transfer) >= PROBE_ACCOUNTS).length;
   }
 
   #read(read: CompletedOperation): void {
-    const found = this.#expected.map((_, account) => (read.result as Balances)[account] ?? NaN);
-    const rest = found.map((balance, account) => balance - (this.#expected[account] ?? 0));
+    const expected = this.#expected.slice(0, this.#accounts.count);
+    const found = expected.map((_, account) => (read.result as Balances)[account] ?? NaN);
+    const rest = found.map((balance, account) => balance - (expected[account] ?? 0));
     if (this.#hasOtherWrites || isSumOfSome(rest, this.#unknown)) {
       const excuses = this.#countExcuses();
       if (this.settle(read, []) && excuses > 0) this.findings.count(UNKNOWN_TRANSFERS, excuses);
@@ -87,7 +91,7 @@ export class BankDurabilityCheck extends ConvergenceCheck<null> {
       this.#unknown.length === 0
         ? ''
         : `, and the transfers of unknown outcome (${this.#unknown.length}) do not explain the difference`;
-    const sentence = `transfers were lost or repeated: the final balances are ${found.join(', ')}, but the acknowledged transfers lead to ${this.#expected.join(', ')}${unknown}.`;
+    const sentence = `transfers were lost or repeated: the final balances are ${found.join(', ')}, but the acknowledged transfers lead to ${expected.join(', ')}${unknown}.`;
     this.settle(read, [{ sentence, operations: [read.index] }]);
   }
 }

@@ -2,11 +2,12 @@ import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { impliesLevel } from '@seaworthy/porcupine/internal';
 import { z } from 'zod';
 
-import { BankCheck, type Balances } from './bank-check.ts';
+import type { Balances } from './bank-accounts.ts';
+import { BankCheck } from './bank-check.ts';
 import { accountsFor, BankDurabilityCheck } from './bank-durability.ts';
 import { gen } from '../../generators/gen.ts';
 import type { Json } from '../../history/operation.ts';
-import { builtInOptions, hasOwnGenerator } from '../built-in.ts';
+import { builtInOptions } from '../built-in.ts';
 import { untilSettled } from '../until-settled.ts';
 import {
   CONVERGENCE_MS,
@@ -20,7 +21,7 @@ import { TransferGenerator } from './transfer-generator.ts';
 import type { Workload } from '../workload.ts';
 
 export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
-  /** Accounts are numbered from 0. Default 5. */
+  /** Accounts are numbered from 0. Default 5, or as many as the run needs to show a lost transfer. */
   readonly accounts?: number;
   /** The initial balance of each account. Default 100. */
   readonly balance?: number;
@@ -41,8 +42,17 @@ export interface BankOptions extends Pick<ConvergenceOptions, 'convergenceMs'> {
 const EXPECTED = 'the balances, as an object by account or as a list in the order of the accounts';
 
 const ACCOUNTS = { usual: 5, most: 1000 };
+const BALANCE = 100;
 /** Even a quick system leaves the outcome of a transfer unknown about this often, which is once in five faults. */
 const SECONDS_PER_EXCUSE = 30;
+
+/**
+ * The field of the bank's generator that holds the set-up which was made with it. It is a registered symbol, because a
+ * test file may use its own copy of this package.
+ */
+const SET_UP = Symbol.for('seaworthy.chaos.bankSetUp');
+
+type SetUp = Required<Pick<Workload, 'initial' | 'results'>>;
 
 const schema = z.strictObject({
   accounts: z.int().min(2).max(ACCOUNTS.most).optional(),
@@ -58,7 +68,7 @@ export function bankWorkload(given?: BankOptions): Workload {
   const options = parseOptions('bank', schema, given);
   const {
     accounts = ACCOUNTS.usual,
-    balance = 100,
+    balance = BALANCE,
     overdraft = false,
     isolation,
     increments = false,
@@ -71,16 +81,18 @@ export function bankWorkload(given?: BankOptions): Workload {
     'wrong totals': isBelow(increments ? 'read-atomic' : 'snapshot-isolation'),
     overdrafts: isBelow('snapshot-isolation'),
   };
-  const initial = Object.fromEntries(Array.from({ length: accounts }, (_, account) => [account, balance]));
+  const initial = initialBalances(accounts, balance);
+  const setUp = setUpOf(initial);
+  const generator = gen.mix([{ start: () => new TransferGenerator(initial) }, { f: 'read' }]);
   // Where the level allows lost updates, the balances cannot tell whether a transfer was durable.
-  const durability = (): BankDurabilityCheck => new BankDurabilityCheck(convergenceMs);
+  const durability = (): BankDurabilityCheck => new BankDurabilityCheck(initial, convergenceMs);
   const isJudged = !allowed['wrong totals'];
   return {
     name: 'bank',
     options,
     ...(isolation === undefined ? {} : { isolation }),
-    initial: { f: 'init', value: initial },
-    generator: gen.mix([{ start: () => new TransferGenerator(accounts) }, { f: 'read' }]),
+    ...setUp,
+    generator: Object.defineProperty(generator, SET_UP, { value: setUp }),
     final: isJudged ? untilSettled(durability, () => ({ f: 'read' })) : { f: 'read' },
     convergenceMs,
     rules: isJudged ? [{ name: 'durability', start: durability }] : [],
@@ -88,8 +100,28 @@ export function bankWorkload(given?: BankOptions): Workload {
       name: isolation === undefined ? 'bank' : `bank at ${isolation}`,
       start: () => new BankCheck(initial, overdraft, allowed),
     },
-    results: { read: (value) => balancesOf(value, initial) },
   };
+}
+
+function initialBalances(accounts: number, balance: number): Balances {
+  return Object.fromEntries(Array.from({ length: accounts }, (_, account) => [account, balance]));
+}
+
+function setUpOf(initial: Balances): SetUp {
+  return { initial: { f: 'init', value: initial }, results: { read: (value) => balancesOf(value, initial) } };
+}
+
+/** Undefined if the test has replaced the generator. */
+function builtInSetUp({ generator }: Workload): SetUp | undefined {
+  return Reflect.get(generator, SET_UP) as SetUp | undefined;
+}
+
+/** The bank with an `init` that offers this many accounts, unless the test has its own `initial` or `results`. */
+export function offeringAccounts(bank: Workload, accounts: number): Workload {
+  const setUp = builtInSetUp(bank);
+  if (bank.initial !== setUp?.initial || bank.results !== setUp?.results) return bank;
+  const balance = Number(builtInOptions(bank)?.['balance'] ?? BALANCE);
+  return { ...bank, ...setUpOf(initialBalances(accounts, balance)) };
 }
 
 /**
@@ -102,7 +134,8 @@ export function findMissingAccounts(
   seconds: number,
 ): number | undefined {
   const options = workload.name === 'bank' ? builtInOptions(workload) : undefined;
-  if (options === undefined || workload.rules?.length === 0 || hasOwnGenerator(workload)) return undefined;
+  if (options === undefined || workload.rules?.length === 0 || builtInSetUp(workload) === undefined)
+    return undefined;
   const excuses = Math.max(clients / 2, seconds / SECONDS_PER_EXCUSE);
   const accounts = Number(options['accounts'] ?? ACCOUNTS.usual);
   if (accounts >= Math.min(accountsFor(excuses), ACCOUNTS.most)) return undefined;

@@ -1,3 +1,4 @@
+import { BankAccounts, type Balances } from './bank-accounts.ts';
 import { PROBE_ACCOUNTS } from './bank-durability.ts';
 import type { GeneratorContext, OperationSource } from '../../generators/generator.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
@@ -13,7 +14,7 @@ const OVERDUE_FACTOR = 4;
  * any loss.
  */
 export class TransferGenerator implements OperationSource {
-  readonly #accounts: number;
+  readonly #accounts: BankAccounts;
   /** The processes that have received an answer since the last error, and since a fault last began or ended. */
   readonly #answered = new Set<number>();
   /**
@@ -23,8 +24,8 @@ export class TransferGenerator implements OperationSource {
   #faultChanges = 0;
   #latencyMs = 0;
 
-  constructor(accounts: number) {
-    this.#accounts = accounts;
+  constructor(initial: Balances) {
+    this.#accounts = new BankAccounts(initial);
   }
 
   next({ process, random, timeMs, faults }: GeneratorContext): Operation {
@@ -39,13 +40,15 @@ export class TransferGenerator implements OperationSource {
     // Outside a run, the generator is never told about answers, so it does not restrict the accounts.
     const isDoubtful = faults !== undefined && (faults.hasSteps === true || !this.#answered.has(process));
     if (!isDoubtful) this.#pendingSinceMs.set(process, timeMs);
-    const accounts = isDoubtful ? PROBE_ACCOUNTS : this.#accounts;
+    const accounts = isDoubtful ? PROBE_ACCOUNTS : this.#accounts.count;
     const from = random.below(accounts);
     const to = (from + 1 + random.below(accounts - 1)) % accounts;
     return { f: 'transfer', value: { from, to, amount: 1 + random.below(MAX_AMOUNT) } };
   }
 
-  observe({ f, type, process, time, endTime }: CompletedOperation): void {
+  observe(operation: CompletedOperation): void {
+    const { f, type, process, time, endTime } = operation;
+    this.#accounts.observe(operation);
     this.#pendingSinceMs.delete(process);
     if (f === 'transfer' && type !== 'info') {
       this.#answered.add(process);
