@@ -176,7 +176,8 @@ export class NemesisDriver {
     const isCutShort = this.#parts.missingData?.endsFaults === true;
     if (!isCutShort && !hasReason(this.#problems, 'not_recovered')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
-      await untilView(() => !this.#lacksOperations(), Infinity, end);
+      const enough = untilView(() => !this.#lacksOperations(), Infinity, end);
+      await this.#parts.progress.during('enough operations to succeed', Infinity, enough);
     }
     clearTimeout(timer);
     // A run that was stopped early is not blamed for the faults that it did not reach.
@@ -244,7 +245,7 @@ export class NemesisDriver {
   }
 
   #liveRun(work: LiveRun['work'], end: AbortSignal): LiveRun {
-    const { view, recorder, recoveryMs, idleMs, clients, policy, nowMs } = this.#parts;
+    const { view, recorder, recoveryMs, idleMs, clients, policy, progress, nowMs } = this.#parts;
     const run: LiveRun = {
       view,
       clients,
@@ -253,7 +254,9 @@ export class NemesisDriver {
       policy,
       now: () => recorder.now(),
       // The end of the overtime must not cut a wait short, since the verdict depends on its outcome.
-      until: (condition, timeoutMs) => (this.#waiting = untilView(condition, timeoutMs, end, nowMs)),
+      until: (condition, timeoutMs, what) =>
+        (this.#waiting = progress.during(what, timeoutMs, untilView(condition, timeoutMs, end, nowMs))),
+      during: (what, timeoutMs, waiting) => progress.during(what, timeoutMs, waiting),
       work: work && {
         awaitNew: (timeoutMs) => this.#awaitWork(() => work.awaitNew(timeoutMs)),
         awaitAll: () => this.#awaitWork(() => work.awaitAll()),

@@ -391,7 +391,7 @@ export class Run {
         });
         await pauseFor(quietMs, end.signal);
         if (this.#waives('liveness')) return;
-        this.#progress.phase('waiting for writes');
+        this.#progress.phase('waiting for writes', this.#startTimeoutMs);
         const { view } = this.#check;
         if (hasRecovered(view)) return;
         void work.then(endAll, endAll);
@@ -445,7 +445,7 @@ export class Run {
 
   /** A leader alone does not show that the cluster has recovered: a node may have crashed, or not have survived its restart. */
   async #awaitRecovery(): Promise<void> {
-    this.#progress.phase('waiting for nodes');
+    this.#progress.phase('waiting for nodes', this.#startTimeoutMs);
     const awaited = this.#environment.nodes.filter(({ id }) => !this.#neverUp.has(id));
     const [{ signal }, { nowMs }] = [this.#decided, this.#clients];
     const absent = await awaitNodes(this.#environment, this.#startTimeoutMs, signal, awaited, nowMs);

@@ -14,7 +14,7 @@ export async function awaitWrite(run: LiveRun, timeoutMs: number): Promise<Write
   const since = run.now();
   const isIdle = (): boolean =>
     run.view.stalls.runningMs(Math.max(since, endedAt.failed), run.now()) > run.idleMs;
-  await run.until(() => writes.takenAt >= since || isIdle(), timeoutMs);
+  await run.until(() => writes.takenAt >= since || isIdle(), timeoutMs, 'a write to succeed');
   if (writes.takenAt >= since) return 'taken';
   const hasTimedOut = run.now() - since >= timeoutMs * 1e6;
   if (hasTimedOut && endedAt.failed > (since + run.now()) / 2) return 'failed';
@@ -34,5 +34,9 @@ export async function awaitService(
   const writers = run.view.writers().filter((node) => idsOf(environment).includes(node));
   const streaks = [...run.view.service.subjects(writers, []).values()];
   const since = run.now();
-  return await run.until(() => streaks.every(({ takenAt }) => takenAt >= since), timeoutMs);
+  return await run.until(
+    () => streaks.every(({ takenAt }) => takenAt >= since),
+    timeoutMs,
+    'writes through all nodes',
+  );
 }

@@ -54,8 +54,13 @@ export interface LiveRun {
   readonly idleMs: number;
   /** The current time, on the clock that the view uses. */
   now(): number;
-  /** Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. */
-  until(condition: () => boolean, timeoutMs: number): Promise<boolean>;
+  /**
+   * Waits for a condition on the view. False after `timeoutMs`, or when the run is stopped. If the wait is long, the
+   * status line says that the run is waiting for `what`.
+   */
+  until(condition: () => boolean, timeoutMs: number, what: string): Promise<boolean>;
+  /** Shows any other wait in the status line, as `until` does. */
+  during<Result>(what: string, timeoutMs: number, waiting: Promise<Result>): Promise<Result>;
   /**
    * Called when no fault is active. If a write seems to be lost, it waits for the write to reappear. Resolves to false
    * if the write stays missing, and no further faults are then injected.

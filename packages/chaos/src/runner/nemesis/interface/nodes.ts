@@ -91,9 +91,14 @@ export async function awaitAnswers(
   context: FaultContext,
   nodes?: readonly string[],
 ): Promise<string | undefined> {
+  const waiting = pollForAnswers(context, nodes ?? idsOf(context.environment));
+  return await (context.run?.during('the nodes to answer', RESTART.mostMs, waiting) ?? waiting);
+}
+
+async function pollForAnswers(context: FaultContext, nodes: readonly string[]): Promise<string | undefined> {
   const { environment, signal } = context;
   const end = performance.now() + RESTART.mostMs;
-  let silent = nodes ?? idsOf(environment);
+  let silent = nodes;
   for (let attempt = 1; !signal.aborted; attempt++) {
     const { answering } = await pollRoles(
       environment,

@@ -68,5 +68,7 @@ async function findFailing(
         failures > 0 &&
         view.stalls.runningMs(last?.time ?? 0, run.now()) <= run.idleMs,
     )?.[0];
-  return (await run.until(() => find() === undefined, timeoutMs)) ? undefined : find();
+  return (await run.until(() => find() === undefined, timeoutMs, 'the system to recover'))
+    ? undefined
+    : find();
 }

@@ -104,6 +104,22 @@ describe('Progress', () => {
     expect(progress.line()).toMatch(/^fault 4, after the 3 planned \|/);
   });
 
+  it('shows a long wait with its deadline, and no estimate that has run out', async () => {
+    const { progress, recorder, advance } = setUp();
+    progress.plan = [{ id: 'f0', startMs: 0, stopMs: 5000, action: { kind: 'kill' } }];
+    progress.phase('main');
+    recorder.startFault({ id: 'f0', kind: 'kill', nodes: [], description: '', status: 'indeterminate' });
+    let end = (): void => undefined;
+    const waiting = progress.during('a write', 90_000, new Promise<void>((resolve) => (end = resolve)));
+    advance(1);
+    expect(progress.line()).toMatch(/^fault 1 of 1, about 59 s left \|/);
+    advance(69);
+    expect(progress.line()).toMatch(/^fault 1 of 1, waiting for a write \(70 of at most 90 s\) \|/);
+    end();
+    await waiting;
+    expect(progress.line()).toMatch(/^fault 1 of 1, 10 s longer than expected \|/);
+  });
+
   it('shows the standard name of a stored phase', () => {
     const { progress } = setUp();
     progress.phase('last look');

@@ -19,7 +19,16 @@ export const LONG_RUN_SECONDS = 600;
  */
 const SILENCE_MS = 15_000;
 
+/** A shorter wait is part of every fault, and would only make the status line flicker. */
+const NOTICED_WAIT_MS = 2000;
+
 export type { Output };
+
+interface Wait {
+  readonly what: string;
+  readonly since: number;
+  readonly timeoutMs: number;
+}
 
 export interface ProgressOptions {
   readonly output: Output;
@@ -54,6 +63,8 @@ export class Progress {
   /** Says how far the current wait has come. */
   #detail: (() => string) | undefined;
   #phaseStart = 0;
+  #phaseTimeoutMs = Infinity;
+  readonly #waits = new Set<Wait>();
   /** The position and start time of the plan's most recently started fault. */
   #position: { readonly at: number; readonly time: number } | undefined;
   /**
@@ -80,8 +91,9 @@ export class Progress {
   }
 
   /** Sets the phase that is shown; elapsed time counts from the start of `main`. */
-  phase(name: string): void {
+  phase(name: string, timeoutMs = Infinity): void {
     this.#phase = name;
+    this.#phaseTimeoutMs = timeoutMs;
     this.#phaseStart = this.#options.recorder.now();
     this.#detail = undefined;
     if (name === 'main') this.#mainStart = this.#options.recorder.now();
@@ -99,6 +111,13 @@ export class Progress {
   /** Shows what the next fault, or the end of the run, is waiting for. Call it with undefined when the wait is over. */
   holdsFaultsFor(what: string | undefined, detail?: () => string): void {
     [this.#heldFor, this.#detail] = [what, detail];
+  }
+
+  /** Shows a wait of the main phase, and its deadline, until `waiting` settles. */
+  async during<Result>(what: string, timeoutMs: number, waiting: Promise<Result>): Promise<Result> {
+    const wait = { what, timeoutMs, since: this.#options.recorder.now() };
+    this.#waits.add(wait);
+    return await waiting.finally(() => this.#waits.delete(wait));
   }
 
   /** Prints a line that the next status line does not overwrite. */
@@ -131,7 +150,12 @@ export class Progress {
       elapsed > timeLimitSeconds
         ? `overtime ${elapsed - timeLimitSeconds} s`
         : `${elapsed}/${timeLimitSeconds} s`;
-    const time = this.#phase === 'main' ? (this.#describePosition(now) ?? inMain) : this.#describePhase(now);
+    const wait = this.#describeHold() ?? this.#describeWait(now);
+    // A wait comes first, because a narrow terminal cuts off the end of the line.
+    const time =
+      this.#phase === 'main'
+        ? [this.#describePosition(now, wait === undefined) ?? inMain, wait ?? []].flat().join(', ')
+        : this.#describePhase(now);
     if (this.#mainStart === undefined && this.#awaited !== undefined)
       return `${elapsed} s: waiting for ${this.#awaited}`;
     const leader = this.#options.leader?.();
@@ -146,7 +170,7 @@ export class Progress {
       `${rate}/s`,
       ...(timeLimitSeconds < LONG_RUN_SECONDS ? [] : [formatMegabytes(process.memoryUsage.rss())]),
       ...(this.#options.leader === undefined ? [] : [leads]),
-      faults.join('; ') || (this.#phase === 'main' && this.#describeHold()) || 'no fault',
+      faults.join('; ') || 'no fault',
     ].join(' | ');
   }
 
@@ -155,9 +179,14 @@ export class Progress {
     return this.#heldFor && `waiting for ${this.#heldFor}${detail}`;
   }
 
+  #describeWait(now: number): string | undefined {
+    const wait = [...this.#waits].find(({ since }) => now - since >= NOTICED_WAIT_MS * 1e6);
+    return wait && `waiting for ${wait.what} (${describeTime(now - wait.since, wait.timeoutMs)})`;
+  }
+
   #describePhase(now: number): string {
-    const seconds = Math.round((now - this.#phaseStart) / 1e9);
-    const detail = this.#detail?.() ?? (seconds > 0 && `${seconds} s so far`);
+    const elapsedNs = now - this.#phaseStart;
+    const detail = this.#detail?.() ?? (elapsedNs >= 0.5e9 && describeTime(elapsedNs, this.#phaseTimeoutMs));
     return this.#describeHold() ?? `${displayText(this.#phase)}${detail === false ? '' : ` (${detail})`}`;
   }
 
@@ -180,23 +209,26 @@ export class Progress {
       queueMicrotask(() => this.#draw());
   }
 
-  #describePosition(now: number): string | undefined {
+  /** Nobody knows when a wait will end, so the time left is estimated only while the plan `isMoving`. */
+  #describePosition(now: number, isMoving: boolean): string | undefined {
     if (this.#position === undefined || this.#mainStart === undefined) return undefined;
     if (this.#further > 0)
       return `fault ${this.plan.length + this.#further}, after the ${this.plan.length} planned`;
     const { at, time } = this.#position;
-    if (this.#heldFor !== undefined) return `fault ${at + 1} of ${this.plan.length}`;
+    const position = `fault ${at + 1} of ${this.plan.length}`;
+    if (!isMoving) return position;
     const plannedMs = this.plan[at]?.startMs ?? 0;
     const delayMs = Math.max(0, (time - this.#mainStart) / 1e6 - plannedMs);
     const restMs = Math.max(0, ...this.plan.map(({ stopMs }) => stopMs)) - plannedMs;
     const setUpMs = this.lacksGaps ? this.#mainStart / 1e6 : undefined;
     const untilLimitMs = this.timeLimitSeconds * 1000 - (now - this.#mainStart) / 1e6;
     const leftMs = Math.max(
-      1000,
       untilLimitMs,
       restMs + expectedDelayMs(this.plan, at, delayMs, setUpMs) - (now - time) / 1e6,
     );
-    return `fault ${at + 1} of ${this.plan.length}, about ${Math.round(leftMs / 1000)} s left`;
+    return leftMs > 0
+      ? `${position}, about ${Math.ceil(leftMs / 1000)} s left`
+      : `${position}, ${Math.ceil(-leftMs / 1000)} s longer than expected`;
   }
 
   #draw(): void {
@@ -211,4 +243,11 @@ export class Progress {
     output.write(`\r\x1b[K${line.length > width ? `${line.slice(0, width - 1)}…` : line}`);
     this.#drawn = true;
   }
+}
+
+function describeTime(elapsedNs: number, timeoutMs: number): string {
+  const seconds = Math.round(elapsedNs / 1e9);
+  return timeoutMs === Infinity
+    ? `${seconds} s so far`
+    : `${seconds} of at most ${Math.ceil(timeoutMs / 1000)} s`;
 }

@@ -82,7 +82,8 @@ async function awaitLag(steps: SequenceSteps, node: string, writes: number): Pro
   const wait = async (): Promise<void> => {
     for (let seen = -Infinity; service.takenWrites - seen >= LEAST_PROGRESS.writes;) {
       seen = service.takenWrites;
-      if (await run.until(() => service.takenWrites - before >= writes, LEAST_PROGRESS.ms)) return;
+      if (await run.until(() => service.takenWrites - before >= writes, LEAST_PROGRESS.ms, 'more writes'))
+        return;
     }
   };
   // The rate is not raised for a system with background work, because its workers would need many minutes to clear such
