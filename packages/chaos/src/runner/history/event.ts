@@ -45,7 +45,8 @@ export interface OperationEvent {
   readonly final?: boolean;
   /**
    * Set on the reads by which the runner compares the nodes before a final read. Nodes may still differ in an `early`
-   * comparison, which is then repeated. A `recheck` comes between two faults instead, and looks for lost data.
+   * comparison, which is then repeated. A `recheck` looks for lost data instead, either between two faults or after the
+   * last reads of a generator.
    */
   readonly comparison?: 'early' | 'last' | 'recheck';
   /** The node that was asked, or that answered. */

@@ -34,11 +34,12 @@ interface RunRecords {
 export async function performFinalReads(run: RunRecords, parts: FinalParts): Promise<void> {
   const { experiment, workload, clients, check, nodes, signal } = parts;
   const report = (code: ReasonCode, message: string): void => void run.runErrors.push({ code, message });
-  const compares =
-    nodes.length > 1 && experiment.waive?.includes('convergence') !== true && !workload.readsEveryNode;
+  const mustConverge = experiment.waive?.includes('convergence') !== true;
+  const compares = nodes.length > 1 && mustConverge && !workload.readsEveryNode;
   await settleAndRead({
     ...parts,
     recorder: run.recorder,
+    mustConverge,
     compared: compares ? { nodes, required: check.view.readers() } : undefined,
     remark: (sentence) => void run.remarks.push(sentence),
     ask: (question) => void run.assumptions.push(question),

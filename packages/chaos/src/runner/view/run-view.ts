@@ -189,7 +189,8 @@ export class RunView {
     const { f, type, error, final = false } = completion;
     count(this.#counts, f, type as keyof Counts);
     if (error !== undefined) this.#countError(f, error);
-    if (type === 'ok') this.succeeded += isPoll(invocation) || this.#isRepetition(invocation) ? 0 : 1;
+    if (type === 'ok')
+      this.succeeded += isPoll(invocation) || this.#isRepetition(invocation, completion) ? 0 : 1;
     else if (this.stalls.within(invocation.time, completion.time) > 0) this.stalledFailures++;
     else this.firstFailure ??= { ...completion, index: invocation.index };
     this.hasFinal ||= final;
@@ -208,9 +209,10 @@ export class RunView {
     this.faults.add(invocation, completion, hasRecovered, this.refusals.since(invocation.node));
   }
 
-  #isRepetition(invocation: OperationEvent): boolean {
+  #isRepetition(invocation: OperationEvent, { value: result }: OperationEvent): boolean {
     const { f, key, value, final } = invocation;
-    if (final !== true || this.isWrite(invocation)) return false;
+    // A dequeue that returns nothing is repeated like a read.
+    if (final !== true || (this.isWrite(invocation) && result !== null)) return false;
     return this.#finalReads.size === this.#finalReads.add(JSON.stringify([f, key, value])).size;
   }
 

@@ -24,6 +24,7 @@ export function markBuiltIn(workload: Workload): Workload {
   const mark: Mark = { ...workload, checks };
   Object.defineProperty(checks[0], MARK, { value: mark });
   if (workload.done !== undefined) Object.defineProperty(workload.done, MARK, { value: mark });
+  if (workload.final !== undefined) Object.defineProperty(workload.final, MARK, { value: true });
   return workload;
 }
 
@@ -78,6 +79,11 @@ export function hasDone(workload: Workload): boolean {
  */
 export function declaresRefusals(workload: Workload): boolean {
   return workload.refusals !== undefined && workload.refusals !== markOf(workload)?.refusals;
+}
+
+/** Whether the test has written the final operations, and has not taken them from a built-in workload. */
+export function hasOwnFinal({ final }: Workload): boolean {
+  return final !== undefined && !(MARK in final);
 }
 
 /** The final operations that were made together with the workload's checkers. */

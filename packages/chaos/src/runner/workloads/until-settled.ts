@@ -99,9 +99,11 @@ function readAll(
       check.replay(operation);
       const reader = final ? readers.get(process) : undefined;
       if (reader === undefined || reader.latest.length === 0) return;
-      reader.mustPause = f !== 'dequeue' || result === null;
-      // An element that has come out of a queue needs no confirmation.
-      if (type !== 'ok' || f === 'dequeue') return;
+      const hasDequeued = f === 'dequeue' && result !== null;
+      reader.mustPause = !hasDequeued;
+      // An element that has come out of a queue needs no confirmation. An empty queue does, because another replica may
+      // still hold an element that was dequeued.
+      if (type !== 'ok' || hasDequeued) return;
       if (isOpen(reader.latest)) return confirmation.wasWrong(reader.latest.join());
       confirmation.wasRight(reader.latest.join(), endTime / 1e6);
       reader.answered.push(reader.latest);

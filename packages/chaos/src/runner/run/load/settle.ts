@@ -1,15 +1,15 @@
 // A system may still be working on its jobs, or copying data, when the clients have stopped. The final operations must
 // not mistake that for a loss, and must not pass because one read happened to reach a replica that has the data.
 //
-// A generator of final operations decides for itself when to stop. The reads at the end of a list are repeated here.
-// The rest of the list is performed only once, because it may remove what it returns, as a drain does.
+// The reads with which the final operations end are repeated here, unless a built-in generator does that itself. The
+// other operations are performed only once, because they may remove what they return, as a drain does.
 import { isDeepStrictEqual } from 'node:util';
 
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { Assumption } from '../../history/assumption.ts';
 import type { Operation } from '../../history/operation.ts';
 import { DEFAULT_READS } from '../../history/writes.ts';
-import { builtInOptions } from '../../workloads/built-in.ts';
+import { builtInOptions, hasOwnFinal } from '../../workloads/built-in.ts';
 import { Confirmation, REPEAT_MS } from '../../workloads/confirmation.ts';
 import { hasJobs } from '../../workloads/has-jobs.ts';
 import { CONVERGENCE_MS } from '../../workloads/options.ts';
@@ -18,6 +18,7 @@ import type { AcceptedWork } from './accepted-work.ts';
 import type { CheckerAnswer } from './checker-answer.ts';
 import { FinalRounds, type RoundParts } from './final-rounds.ts';
 import { Patience } from './patience.ts';
+import { repeatAnswers } from './repeat-answers.ts';
 
 /** The pause before rejected reads are repeated. It doubles, so that a long wait stays below a rate limit. */
 const PAUSE_MS = { least: 500, most: 4000 };
@@ -29,9 +30,13 @@ const MOST_PROLONGATION = 10;
 /** The name under which a whole round is confirmed. */
 const ROUND = 'round';
 const SETTLING = 'the system to settle';
+const REFUSED_REPETITION =
+  'a final read was answered at first, but kept failing when the runner repeated it; if the system has a rate limit, raise that limit for the test';
 
 interface SettleParts extends RoundParts {
   readonly work: AcceptedWork | undefined;
+  /** False if the test allows its replicas to differ. */
+  readonly mustConverge: boolean;
   readonly progress: Pick<Progress, 'awaits' | 'phase' | 'print'>;
   readonly remark: (sentence: string) => void;
   readonly ask: (question: Assumption) => void;
@@ -44,7 +49,7 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
   parts.report(
     'not_recovered',
     parts.clients.hasRefusedRepetition
-      ? 'a final read was answered at first, but kept failing when the runner repeated it; if the system has a rate limit, raise that limit for the test'
+      ? REFUSED_REPETITION
       : `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
   );
 }
@@ -58,7 +63,8 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   const { convergenceMs = hasJobs(workload) ? CONVERGENCE_MS : 0 } = workload;
   // If `done` shows the jobs, the run has already waited for them.
   if (hasOwnChecker && list.length > 0 && work === undefined) await wait(parts, convergenceMs);
-  if (writes.length > 0 && workload.reads === undefined) parts.ask(questionOfReads(writes));
+  if (list.length === 0 && hasOwnFinal(workload)) return await readAsGenerated(parts);
+  askAboutReads(parts, writes);
   const firstRead = list.findLastIndex((operation) => writes.includes(operation)) + 1;
   if (firstRead === list.length) return await clients.finalReads(signal, compared);
   const [once, rounds] = [list.slice(0, firstRead), new FinalRounds(parts, list.slice(firstRead))];
@@ -74,15 +80,40 @@ async function readWhenSettled(parts: SettleParts): Promise<number> {
   return rounds.unread;
 }
 
+/** Performs the operations of a test's own generator, and then confirms the answers of its last reads. */
+async function readAsGenerated(parts: SettleParts): Promise<number> {
+  const { workload, clients, compared, mustConverge, progress, report, signal } = parts;
+  const unread = await clients.finalReads(signal, compared);
+  if (unread > 0 || signal.aborted || !mustConverge || workload.readsEveryNode === true) return unread;
+  const { lastReads, writes } = clients.performedFinals;
+  askAboutReads(parts, writes);
+  progress.awaits('the final reads to repeat their answers');
+  const { operation, why } =
+    (await repeatAnswers(lastReads, {
+      read: (one) => clients.readAgain(one, signal),
+      patience: new Patience(workload.convergenceMs ?? CONVERGENCE_MS, clients.nowMs),
+      nowMs: clients.nowMs,
+      signal,
+    })) ?? {};
+  if (why === 'failed') report('not_recovered', REFUSED_REPETITION);
+  else if (operation !== undefined) report('undecided', describeOtherAnswer(operation));
+  return 0;
+}
+
+function describeOtherAnswer({ f, key }: Operation): string {
+  return `the final ${f}${key ? ` of ${key}` : ''} had another answer when the runner repeated it, so a replica may lack data; give \`final\` as a list, so that the checker judges each answer, or remove details such as times in the workload's \`results\``;
+}
+
 /** Only the user knows whether an operation with an unusual name is a read, and so may be repeated. */
-function questionOfReads(operations: readonly Operation[]): Assumption {
+function askAboutReads({ workload, ask }: SettleParts, operations: readonly Operation[]): void {
+  if (operations.length === 0 || workload.reads !== undefined) return;
   const names = [...new Set(operations.map(({ f }) => f))];
   const reads = [...DEFAULT_READS, ...names].map((name) => `'${name}'`).join(', ');
-  return {
+  ask({
     code: 'undeclared_reads',
     message: `The workload does not say whether ${names.join(' or ')} is a read, so the runner did not repeat it at the end, and may have missed a replica that lacks data.`,
     remedy: `Give the workload \`reads: [${reads}]\`, but leave out any function that changes something, as a drain does.`,
-  };
+  });
 }
 
 /** Performs several rounds, all of which the checkers see as final. */

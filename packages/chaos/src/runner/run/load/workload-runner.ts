@@ -28,9 +28,9 @@
 // - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
 //   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
 // - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
-// - `settle.ts` waits for the system to settle, and performs the final operations. `final-rounds.ts` repeats them, and
-//   asks a test's own checker about each new answer through `checker-answer.ts`. `patience.ts` is a deadline that is
-//   extended as long as the system makes progress.
+// - `settle.ts` waits for the system to settle, and performs the final operations. `final-rounds.ts` repeats a list of
+//   them, and asks a test's own checker about each new answer through `checker-answer.ts`. `repeat-answers.ts` repeats
+//   the last reads of a generator. `patience.ts` is a deadline that is extended as long as the system makes progress.
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 
@@ -60,6 +60,7 @@ import { FaultFollower } from './fault-follower.ts';
 import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
 import type { Rechecks } from './rechecks.ts';
+import type { AnsweredRead } from './repeat-answers.ts';
 import type { StallMonitor } from './stall-monitor.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
@@ -153,8 +154,12 @@ export class WorkloadRunner implements ClientControl {
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
-  /** The final reads that have been answered. */
+  /** The final operations that have been answered. */
   readonly #answered = new Set<string>();
+  /** The final reads of the main group that followed its last other final operation, each with its latest answer. */
+  readonly #lastReads = new Map<string, AnsweredRead>();
+  /** By function: a final operation of the main group that may have changed something. */
+  readonly #finalWrites = new Map<string, Operation>();
   #hasRefusedRepetition = false;
   /** Whether reads about jobs were answered. Like repetitions, they may have used up a rate limit. */
   #hasPolled = false;
@@ -269,16 +274,23 @@ export class WorkloadRunner implements ClientControl {
     const patienceMs = this.#hasSucceeded ? this.#readyTimeoutMs + this.#extraFinalMs : 0;
     let unread = 0;
     if (list !== undefined) this.#main.running.restartFinal(list);
-    const perform = async (process: number, operation: Operation, isRead: boolean): Promise<boolean> => {
+    const perform = async (process: number, operation: Operation, isMain: boolean): Promise<boolean> => {
+      const isRead = isMain && this.#onlyReads(operation);
       const id = JSON.stringify(operation);
       const isRepeated = this.#answered.has(id);
       if (isRead) await comparer?.compare(operation);
       const retryMs = Math.max(patienceMs, isRepeated || this.#hasPolled ? RATE_LIMIT_MS : 0);
       const { type, result } = await this.#retry(process, operation, { final: true }, retryMs, signal);
       this.#hasRefusedRepetition ||= isRepeated && type !== 'ok';
-      if (type !== 'ok' || !isRead) return type === 'ok';
+      if (type !== 'ok' || !isMain) return type === 'ok';
       this.#answered.add(id);
-      comparer?.observe(operation, result);
+      if (isRead) {
+        this.#lastReads.set(id, { operation, result });
+        comparer?.observe(operation, result);
+      } else {
+        this.#lastReads.clear();
+        this.#finalWrites.set(operation.f, operation);
+      }
       return true;
     };
     const run = async (running: RunningWorkload, process: number): Promise<void> => {
@@ -287,7 +299,7 @@ export class WorkloadRunner implements ClientControl {
         if (next === null) return;
         if (this.nowMs() > end) return this.#misuse.abort(running.endlessFinal());
         if (isWait(next)) await pauseFor(Math.min(next.waitMs, FINAL_MS), signal);
-        else if (!(await perform(process, next, running === this.#main.running && this.#onlyReads(next)))) {
+        else if (!(await perform(process, next, running === this.#main.running))) {
           // Give up on the final operations. The generator might return the same operation forever, and the run is
           // already inconclusive.
           unread++;
@@ -305,6 +317,20 @@ export class WorkloadRunner implements ClientControl {
     );
     if (!signal.aborted) this.#expectValues();
     return unread;
+  }
+
+  /** The reads with which the final operations have ended, and one operation of each function that is not a read. */
+  get performedFinals(): {
+    readonly lastReads: readonly AnsweredRead[];
+    readonly writes: readonly Operation[];
+  } {
+    return { lastReads: [...this.#lastReads.values()], writes: [...this.#finalWrites.values()] };
+  }
+
+  /** Repeats a final read until it succeeds. The checkers do not see it. */
+  readAgain(operation: Operation, signal: AbortSignal): Promise<CompletedOperation> {
+    const patienceMs = Math.max(this.#readyTimeoutMs, RATE_LIMIT_MS);
+    return this.#retry(0, operation, { comparison: 'recheck' }, patienceMs, signal);
   }
 
   /** Whether a final read that had been answered failed for good when it was repeated. */

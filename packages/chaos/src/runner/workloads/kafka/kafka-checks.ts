@@ -178,6 +178,8 @@ function* stepsOf(operations: readonly CompletedOperation[]): Generator<PollStep
     // advanced during a poll that failed.
     const asked = new Map(Object.entries((poll.value ?? {}) as Record<string, Offset>));
     if (poll.type !== 'ok' && poll.value === null) positions.clear();
+    // Each pass of the final polls starts from the beginning.
+    for (const [key, offset] of poll.final ? asked : []) if (BigInt(offset) === 0n) positions.delete(key);
     for (const [key, records] of recordsOf(poll))
       for (const [offset] of records) {
         const to = BigInt(offset);

@@ -4,6 +4,7 @@ import { definedOf } from '../../../util/defined-of.ts';
 import { wholeHistory } from '../../checkers/whole-history.ts';
 import type { OperationSource } from '../../generators/generator.ts';
 import { TransactionGenerator, type TransactionShape } from '../../generators/transaction-generator.ts';
+import { REPEAT_MS } from '../confirmation.ts';
 import { CONVERGENCE_OPTIONS, parseOptions } from '../options.ts';
 import type { Workload } from '../workload.ts';
 import { judgeFinalPolls, judgeLogs, judgeStarts } from './kafka-checks.ts';
@@ -19,6 +20,11 @@ const ASSIGN_CHANCE = 1 / 64;
 const RECENT_SENDS = 8;
 const KEYS_PER_FINAL_POLL = 8;
 const REPOLL_MS = 250;
+/**
+ * An API may spread its polls over replicas, so the processes together read every log `passes` times at the end. No
+ * further pass begins after `withinMs`.
+ */
+const REPETITION = { passes: 10, withinMs: 15_000 };
 
 const schema = z.strictObject({
   keys: CONVERGENCE_OPTIONS.keys,
@@ -36,7 +42,10 @@ export function kafkaWorkload(given?: KafkaOptions): Workload {
     generator: {
       start: ({ keys }) => produceAndConsume({ ...definedOf({ keys }), writesPerKey: 16, ...shape }),
     },
-    final: { start: () => pollEverything(convergenceMs) },
+    final: {
+      start: ({ processes }) =>
+        pollEverything(convergenceMs, Math.ceil(REPETITION.passes / processes.length)),
+    },
     readsEveryNode: true,
     reads: ['poll', 'assign'],
     checker: wholeHistory('kafka', judgeLogs),
@@ -86,23 +95,33 @@ interface FinalReader {
   idleKeys: number;
   idleSinceMs: number;
   pausedAtKeys: number;
+  /** How often the reader has started from the beginning. */
+  readonly pass: number;
 }
 
-/** Each process polls every key from its beginning, until it has reached the last known message. */
-function pollEverything(patienceMs: number): OperationSource {
+/** Each process polls every key from its beginning, until it has reached the last known message, `passes` times. */
+function pollEverything(patienceMs: number, passes: number): OperationSource {
   const ends = new Map<string, Offset>();
   const readers = new Map<number, FinalReader>();
+  const startPass = (pass: number): FinalReader => ({
+    positions: new Map([...ends.keys()].map((key) => [key, 0])),
+    idleKeys: 0,
+    idleSinceMs: 0,
+    pausedAtKeys: 0,
+    pass,
+  });
+  let beganMs: number | undefined;
   return {
     next({ process, timeMs }) {
-      const reader = readers.get(process) ?? {
-        positions: new Map([...ends.keys()].map((key) => [key, 0])),
-        idleKeys: 0,
-        idleSinceMs: 0,
-        pausedAtKeys: 0,
-      };
+      beganMs ??= timeMs;
+      const reader = readers.get(process) ?? startPass(1);
       readers.set(process, reader);
       const { positions, idleKeys } = reader;
-      if (positions.size === 0) return null;
+      if (positions.size === 0) {
+        if (reader.pass >= passes || timeMs - beganMs >= REPETITION.withinMs) return null;
+        readers.set(process, startPass(reader.pass + 1));
+        return { waitMs: REPEAT_MS };
+      }
       if (idleKeys === 0) [reader.idleSinceMs, reader.pausedAtKeys] = [timeMs, 0];
       if (idleKeys - reader.pausedAtKeys < positions.size)
         return { f: 'poll', value: Object.fromEntries([...positions].slice(0, KEYS_PER_FINAL_POLL)) };
