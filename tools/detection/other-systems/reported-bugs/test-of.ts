@@ -1,4 +1,7 @@
-import type { SystemNode } from '../../../../packages/chaos/src/runner/environment/define-system.ts';
+import type {
+  SystemNode,
+  SystemStatus,
+} from '../../../../packages/chaos/src/runner/environment/define-system.ts';
 import { workloads } from '../../../../packages/chaos/src/runner/index.ts';
 import type { TestDefinition } from '../../../../packages/chaos/src/runner/test-file/test-definition.ts';
 import { LEASE_MS, type Address, type Answer, type Config, type Status } from './servers/protocol.ts';
@@ -14,14 +17,14 @@ const WORKLOADS: Readonly<Record<string, TestDefinition['workload']>> = {
   outbox: 'queue',
 };
 
-async function status(node: Address, signal: AbortSignal): Promise<Status> {
+async function status(node: Address, signal: AbortSignal): Promise<SystemStatus> {
   const peer = new Peer(node, TIMEOUT_MS);
   const close = (): void => peer.close();
   signal.addEventListener('abort', close);
   try {
     const answer = await peer.call<Status>('status', {});
     if (answer === undefined) throw new Error('no answer');
-    return answer;
+    return { ...answer, isStandby: !answer.isLeader };
   } finally {
     signal.removeEventListener('abort', close);
     close();

@@ -25,12 +25,13 @@ export class Findings {
 
   violation(kind: string, violation: CheckerViolation): void {
     if (this.count(kind) <= KEPT) return void this.#violations.push(violation);
-    // The final reads find losses in any order. Keep the earliest loss even when the list is full, because it gives the
-    // time of the run's first violation.
-    const { at = Infinity } = violation;
-    const dated = this.#violations.flatMap((one) => one.at ?? []);
-    if (dated.length > 0 && at < Math.min(...dated))
-      this.#violations[this.#violations.findIndex((one) => one.at === Math.max(...dated))] = violation;
+    // The final reads find losses in any order. A full list keeps the earliest ones, which give the time of the run's
+    // first violation, and the latest ones, which leave the fewest faults as suspects.
+    if (violation.at === undefined) return;
+    const dated = [...this.#violations, violation].filter(({ at }) => at !== undefined);
+    const middle = dated.sort((a, b) => (a.at ?? 0) - (b.at ?? 0))[dated.length >> 1];
+    if (dated.length > 2 && middle !== undefined && middle !== violation)
+      this.#violations[this.#violations.indexOf(middle)] = violation;
   }
 
   /** Counts an anomaly that the isolation level allows, and keeps the first of its kind. */

@@ -46,6 +46,8 @@ export interface SetUpActions extends NodeActions {
 /** What a node says about itself. */
 export interface SystemStatus {
   readonly isLeader?: boolean;
+  /** Declares that the node refuses all clients by design, as a follower does if only the leader serves. */
+  readonly isStandby?: boolean;
   /** If several nodes claim to lead, the one with the highest term is the leader. */
   readonly term?: number;
   readonly clock?: NonNullable<NodeStatus['clock']>;
@@ -240,8 +242,9 @@ function checkRoles(defined: readonly string[], used: readonly string[]): void {
 
 async function askNode(own: SystemDescription, node: NodeAddress, signal: AbortSignal): Promise<NodeStatus> {
   const answer = await ownerOf(own, node.role, 'status').status?.(endpointOf(node), signal);
-  const { isLeader, term = 0, clock } = answer ?? {};
-  return { node: node.id, role: isLeader ? 'leader' : 'member', term, ...(clock && { clock }) };
+  const { isLeader, isStandby, term = 0, clock } = answer ?? {};
+  const role = isLeader ? 'leader' : isStandby ? 'standby' : 'member';
+  return { node: node.id, role, term, ...(clock && { clock }) };
 }
 
 function startersOf(

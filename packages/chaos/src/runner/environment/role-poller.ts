@@ -53,6 +53,8 @@ export class RolePoller {
   onAnswer: () => void = () => undefined;
   /** The nodes that claimed to lead in their last answer, in the order in which they began to claim it. */
   readonly claimants = new Set<string>();
+  /** The nodes that have ever said that they are standbys. */
+  readonly standbys = new Set<string>();
   readonly #environment: Polled;
   readonly #contacts = new Map<string, Contact>();
 
@@ -117,6 +119,7 @@ export class RolePoller {
       [contact.status, contact.settled] = [status, number];
       if (typeof status === 'object' && status.role === 'leader') this.claimants.add(node.id);
       else if (typeof status === 'object') this.claimants.delete(node.id);
+      if (typeof status === 'object' && status.role === 'standby') this.standbys.add(node.id);
       this.onAnswer();
     };
     contact.isProbed = true;

@@ -5,6 +5,7 @@ import type { StopSettings } from './stop-settings.ts';
 /** The status that a node reports. */
 export interface NodeStatus {
   readonly node: string;
+  /** Only two roles have a meaning to the runner: `leader`, and `standby` for a node that refuses clients by design. */
   readonly role: string;
   /** 0 for a system without terms. */
   readonly term: number;

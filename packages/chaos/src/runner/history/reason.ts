@@ -1,20 +1,15 @@
-/**
- * Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. `needs_operator` and
- * `reused_test` occur only in stored runs of earlier releases.
- */
+/** Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. */
 export const REASON_CODES = [
   'violation',
   'too_few_operations',
   'fault_without_effect',
   'partition_without_effect',
   'not_recovered',
-  'needs_operator',
   'undecided',
   'interrupted',
   'truncated',
   'doubtful_start',
   'unsettled',
-  'reused_test',
   'altered_system',
   'flooded',
   'run_failed',

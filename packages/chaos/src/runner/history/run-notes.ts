@@ -83,6 +83,8 @@ export interface RunEnd {
   readonly troubleCodes: readonly ReasonCode[];
   /** The open questions that came up during the run. Missing if there were none. */
   readonly assumptions?: readonly Assumption[];
+  /** @internal The nodes whose status has declared them standbys. */
+  readonly standbys?: readonly string[];
   /** Whether the run was stopped at a violation. */
   readonly wasStopped: boolean;
   /** @internal For a default run: the effects of the faults that a thorough run would plan. */

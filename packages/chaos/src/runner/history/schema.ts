@@ -2,8 +2,8 @@ import { z } from 'zod';
 
 import { ASSUMPTION_CODES } from './assumption.ts';
 import { KEYS_FUNCTIONS, NOTE_KINDS } from './event.ts';
-import { REASON_CODES } from './reason.ts';
 import { PHASES, RULES } from './run-notes.ts';
+import { STORED_REASON_CODES } from './upgrade.ts';
 
 const index = z.number().int().nonnegative();
 const value = z.union([z.string(), z.number(), z.null()]);
@@ -84,7 +84,7 @@ const runEnd = z.looseObject({
   minOperations: z.coerce.number(),
   succeeded: index.optional(),
   troubles: texts,
-  troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
+  troubleCodes: z.array(z.enum(STORED_REASON_CODES)).optional(),
   assumptions: z
     .array(
       z.object({
@@ -95,6 +95,7 @@ const runEnd = z.looseObject({
       }),
     )
     .optional(),
+  standbys: texts.optional(),
   wasStopped: z.boolean(),
   thoroughEffects: texts.optional(),
   ending: finalState.optional(),

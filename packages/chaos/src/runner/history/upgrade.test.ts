@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 
+import { isRuleViolated } from '../verdict/rules/judge-rules.ts';
 import { RunView } from '../view/run-view.ts';
 import { faultOf, recordedView } from '../view/view-of.test.support.ts';
 import type { FaultRecord, HistoryEvent } from './event.ts';
@@ -83,6 +84,42 @@ describe('a history of an earlier release', () => {
     });
     expect(view.end).toMatchObject({ succeeded: 1, troubleCodes: ['interrupted', 'run_failed'] });
   });
+});
+
+it.each([
+  ['needs_operator', 'before', 'not_recovered', true],
+  ['needs_operator', 'after', 'not_recovered', false],
+  ['reused_test', 'after', 'unsettled', true],
+])('a run that ended with %s, and had a crash %s a total outage', (code, when, upgraded, isViolated) => {
+  const outage = faultOf({ effects: ['stops'], reach: 'all' });
+  const faults = [
+    ['start', outage],
+    ['stop', outage],
+  ] as const;
+  const note = (value: object) => ['note', { kind: 'phase', description: '', ...value }] as const;
+  const crash = note({ kind: 'crash', node: 'n1' });
+  const end = {
+    events: 5,
+    nemeses: [],
+    minOperations: 0,
+    troubles: ['why'],
+    troubleCodes: [code],
+    wasStopped: false,
+  };
+  const lines = [
+    note({ phase: 'set-up', run: RUN }),
+    note({ phase: 'main' }),
+    ...(when === 'before' ? [crash, ...faults] : [...faults, crash]),
+    note({ phase: 'end', end }),
+  ].map(([f, value]) => JSON.stringify({ process: 'nemesis', type: 'info', f, value }));
+  const read = JSON.stringify({ process: 0, type: 'invoke', f: 'read', key: 'k' });
+  const view = new RunView();
+  for (const event of parseHistory([read, ...lines].join('\n'))) view.observe(event);
+  expect([view.end?.troubleCodes, isRuleViolated(view), view.events.all]).toEqual([
+    [upgraded],
+    isViolated,
+    7,
+  ]);
 });
 
 it('a history of this release stays as it is, whatever names its faults measure', () => {

@@ -10,8 +10,9 @@ import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
+import { reachesMajority } from './effects.ts';
 import type { FaultFindings, FaultRecord, HistoryEvent, NoteRecord, OperationEvent } from './event.ts';
-import type { ReasonCode } from './reason.ts';
+import { REASON_CODES, type ReasonCode } from './reason.ts';
 import { noteOf, PHASES, type RunEnd, type RunStart } from './run-notes.ts';
 import type { StoredTroubles } from './troubles.ts';
 import { isPoll, USUAL_REFUSALS } from './writes.ts';
@@ -21,7 +22,7 @@ export function* upgradeHistory(events: Iterable<HistoryEvent>): Generator<Histo
   const faults = new FaultUpgrade();
   let succeeded = 0;
   const polling = new Set<number>();
-  for (const event of events) {
+  for (const event of withExcusedCrashes(events)) {
     if (event.process !== 'nemesis') {
       if (event.type === 'invoke' && isPoll(event)) polling.add(event.process);
       else if (!polling.delete(event.process) && event.type === 'ok') succeeded++;
@@ -34,6 +35,39 @@ export function* upgradeHistory(events: Iterable<HistoryEvent>): Generator<Histo
       note === undefined ? faults.upgrade(event.value as FaultRecord, event) : upgradeNote(note, succeeded);
     yield { ...event, value };
   }
+}
+
+/**
+ * Up to 0.6.0, a run ended with `needs_operator` if the system took no write after a fault on a majority, and the crashes
+ * since that fault were no violation. They become excused exits. Only the closing note tells whether that happened, so
+ * the events from such a crash onwards are held back.
+ */
+function* withExcusedCrashes(events: Iterable<HistoryEvent>): Generator<HistoryEvent> {
+  const held: HistoryEvent[] = [];
+  let [isEarlier, outageAt] = [false, Infinity];
+  const isExcusable = (event: HistoryEvent): boolean => {
+    const { kind, at = event.time } = noteOf(event) ?? {};
+    return kind === 'crash' && at >= outageAt;
+  };
+  for (const event of events) {
+    const { run, end } = noteOf(event) ?? {};
+    if (run !== undefined) isEarlier = !('demandsService' in run);
+    if (
+      isEarlier &&
+      event.process === 'nemesis' &&
+      event.f === 'start' &&
+      reachesMajority(event.value as FaultRecord)
+    ) {
+      yield* held.splice(0);
+      outageAt = event.time;
+    }
+    if ((end?.troubleCodes as readonly string[] | undefined)?.includes('needs_operator') === true)
+      for (const one of held.splice(0))
+        yield isExcusable(one) ? ({ ...one, value: { ...noteOf(one), kind: 'exit' } } as HistoryEvent) : one;
+    if (held.length > 0 || isExcusable(event)) held.push(event);
+    else yield event;
+  }
+  yield* held;
 }
 
 /** Up to 0.4.0, the revision at which a compacted history begins was only in the text of the server's error. */
@@ -67,12 +101,22 @@ const RUN_DEFAULTS: Partial<RunStart> = {
   demandsService: false,
 };
 
+/** The codes that runs up to 0.6.0 also had, each with the code that has the same effect on a verdict today. */
+const FORMER_CODES: ReadonlyMap<string, ReasonCode> = new Map([
+  ['needs_operator', 'not_recovered'],
+  ['reused_test', 'unsettled'],
+]);
+
+/** The codes that a stored run may contain. */
+export const STORED_REASON_CODES: readonly string[] = [...REASON_CODES, ...FORMER_CODES.keys()];
+
 /** Up to 0.2.0, a problem had no code. Nor has a problem that a program passes to `checkRun`. */
 export function upgradeTroubles({
   troubles = [],
   troubleCodes = [],
 }: Partial<StoredTroubles>): StoredTroubles {
-  return { troubles, troubleCodes: troubles.map((sentence, at) => troubleCodes[at] ?? codeOf(sentence)) };
+  const codes = troubles.map((sentence, at) => troubleCodes[at] ?? codeOf(sentence));
+  return { troubles, troubleCodes: codes.map((code) => FORMER_CODES.get(code) ?? code) };
 }
 
 function codeOf(sentence: string): ReasonCode {

@@ -199,6 +199,12 @@ it.each([true, false])(
   },
 );
 
+it('the summary of a failed start says nothing about goals, checks or faults', async () => {
+  const { experiment, results } = await run(HEALTHY, { isOpenEnded: false }, failingToStart(EXDEV));
+  expect(results.causes?.map(({ code }) => code)).toEqual(['assumption', 'run_failed']);
+  expect(summarize(experiment, results, '')).not.toMatch(/goals|Checked|Untested/);
+});
+
 it('the clock is not blamed for a start that also fails without it', async () => {
   const caveats = [{ text: 'n1 did not start with libfaketime', doubts: 'nothing', without: 'clock' }];
   const restarted = (server: Server): Server => Object.assign(server, { caveats });

@@ -27,6 +27,7 @@
 //   recoveries. `rules/stricter-rules.ts` explains where Maelstrom would judge differently.
 // - `results.ts` defines `results.json`.
 // - `check-run.ts` is the entry point for a history that a program passes to `checkRun`.
+import { definedOf } from '../../util/defined-of.ts';
 import type { CheckerViolation } from '../checkers/checker.ts';
 import { describeAssumption, type Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';
@@ -36,7 +37,13 @@ import { describeViolation } from './describe-findings.ts';
 import { assumptionOfClocks, findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
 import { NO_LOG_FINDINGS } from './invariants.ts';
-import { describeLocation, locateMoment, locateViolations, type Location } from './locate-violations.ts';
+import {
+  describeLocation,
+  locateMoment,
+  locateViolations,
+  narrowestFirst,
+  type Location,
+} from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { assumptionOfTolerance, remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
 import { findCrashes, withStrikes } from './rules/crashes.ts';
@@ -114,10 +121,15 @@ export function concludeRun(findings: RunFindings): Results {
   ];
   if (!reports.some(isInvalid)) assumptions.push(...assumptionOfClocks(view, findings.requirements));
   const ofService = ruled.filter(({ name }) => SERVICE_RULES.includes(name));
-  const { verdict, causes } = conclude(reports, own, located, [
-    ...objectTo(assumptions, run?.strict === true, reports.filter(isInvalid), ofService),
-    ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
-  ]);
+  const { verdict, causes } = conclude(
+    hasFailedToStart(findings) ? reports.filter(isInvalid) : reports,
+    own,
+    located,
+    [
+      ...objectTo(assumptions, run?.strict === true, reports.filter(isInvalid), ofService),
+      ...findUnknownReasons(findings, facts.elections, reports, endedEarly),
+    ],
+  );
   const ofData = reports
     .filter((report) => !ofService.includes(report))
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
@@ -168,6 +180,11 @@ export function concludeRun(findings: RunFindings): Results {
   };
 }
 
+/** Nothing but its errors needs saying about a run that ended while it started. */
+function hasFailedToStart({ view, runErrors }: Pick<RunFindings, 'view' | 'runErrors'>): boolean {
+  return runErrors.length > 0 && view.phases.has('set-up') && !view.phases.has('main');
+}
+
 /** What makes the run inconclusive, whatever its checks say. */
 function findUnknownReasons(
   { view, runErrors, ending, requirements, wasStopped }: RunFindings,
@@ -181,9 +198,7 @@ function findUnknownReasons(
   }));
   const problems = [...(isTruncated(view, endedEarly) ? [TRUNCATED] : []), ...runErrors, ...missing];
   const unknownReasons = [...new Map(problems.map((reason) => [reason.message, reason])).values()];
-  // Nothing else needs saying about a run that ended while it started.
-  if (runErrors.length > 0 && view.phases.has('set-up') && !view.phases.has('main')) return unknownReasons;
-  if (hasReason(runErrors, 'flooded')) return unknownReasons;
+  if (hasFailedToStart({ view, runErrors }) || hasReason(runErrors, 'flooded')) return unknownReasons;
   // If the faults ended early, a reason for each fault that was not reached would only repeat that fact.
   const reached = (kind: string): boolean => view.faults.all.some((fault) => fault.kind === kind);
   const isCutShort = view.application !== undefined && hasReason(runErrors, 'not_recovered');
@@ -235,16 +250,16 @@ function conclude(
 ): { verdict: Verdict; causes: Reason[] } {
   const invalid = reports.filter(isInvalid);
   const violations = invalid
-    .flatMap((report) => report.violations)
+    .flatMap((report) =>
+      report.counts?.['lost'] ? narrowestFirst(report.violations, located) : report.violations,
+    )
     .map((one): Reason => ({
       code: 'violation',
       message: one.sentence + describeLocation(located.get(one)),
     }));
-  // These problems can produce a false violation, but they do not put a valid result in doubt. All three can mislead a
+  // These problems can produce a false violation, but they do not put a valid result in doubt. Both can mislead a
   // checker of the workload. Only a doubtful start can also mislead a rule.
-  const doubts = unknownReasons.filter(({ code }) =>
-    ['doubtful_start', 'unsettled', 'reused_test'].includes(code),
-  );
+  const doubts = unknownReasons.filter(({ code }) => ['doubtful_start', 'unsettled'].includes(code));
   // `unsettled` does not excuse a violation of linearizability, because a longer wait would not have removed it.
   const excuses = doubts.filter(
     ({ code }) =>
@@ -267,14 +282,14 @@ function conclude(
 }
 
 /** Prefixes each sentence of the report with the name of its check, since all reasons of a run share one list. */
-function withName({ name, model, verdict, violations, reason }: CheckReport): CheckReport {
+function withName({ name, model, verdict, violations, reason, counts }: CheckReport): CheckReport {
   const label = model === undefined ? name : 'not linearizable';
   const sentences = violations.map((one) => `${label}: ${describeViolation(one)}`);
   if (verdict === 'invalid' && sentences.length === 0)
     sentences.push(model === undefined ? `${name}: ${reason ?? 'the history is invalid'}` : label);
   return {
     name,
-    ...(model === undefined ? {} : { model }),
+    ...definedOf({ model, counts }),
     verdict,
     violations: sentences.map((sentence, at) => ({ ...violations[at], sentence })),
     reason: `${model === undefined ? name : 'linearizability'} is undecided: ${reason ?? 'no reason given'}`,

@@ -98,6 +98,19 @@ function narrowDown(
   return faults.length === 0 ? undefined : { since, seenAt: absence.until, faults, suspects: faults };
 }
 
+/**
+ * Sorts lost writes by their number of suspects. A fault that loses old and new writes alike is only one of many suspects
+ * for the old writes, but may be the only one for the newest.
+ */
+export function narrowestFirst(
+  violations: readonly CheckerViolation[],
+  locations: ReadonlyMap<CheckerViolation, Location>,
+): CheckerViolation[] {
+  const countSuspects = (one: CheckerViolation): number =>
+    locations.get(one)?.suspects.length ?? Number.MAX_VALUE;
+  return violations.toSorted((a, b) => countSuspects(a) - countSuspects(b));
+}
+
 /** For a violation without operations, such as a crash. */
 export function locateMoment(time: number, windows: Windows): Location {
   const suspects = windows.filter((fault) => fault.status !== 'skipped' && hasBegun(fault, time));

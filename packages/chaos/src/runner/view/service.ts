@@ -46,8 +46,6 @@ class NodeStreak extends Streak {
   /** The counts of the node's first operations, from before anything was wrong. */
   readonly sample = { tried: 0, ok: 0 };
   hasAnswered: boolean | undefined;
-  /** Whether it answered before the first fault. */
-  hasAnsweredAtFirst = false;
 }
 
 /** Tracks when the system and each of its nodes last accepted a write or served a read. */
@@ -106,7 +104,6 @@ export class Service {
     if (node === undefined) return;
     const [streak, isOk] = [this.through(node, kind), outcome !== 'failed'];
     streak.hasAnswered ||= isOk;
-    streak.hasAnsweredAtFirst ||= isOk && !hasFault;
     this.#hasAnswered ||= isOk;
     if (!this.#hasAnswered || hasFault || streak.sample.tried === SAMPLE.most) return;
     streak.sample.tried++;
@@ -154,9 +151,15 @@ export class Service {
   }
 
   /** The nodes whose clients had an operation succeed. */
-  reached(): { node: string; hasServedAtFirst: boolean }[] {
+  reached(): string[] {
     const answering = [...this.#byNode.read, ...this.#byNode.write].filter(([, one]) => one.hasAnswered);
-    return answering.map(([node, one]) => ({ node, hasServedAtFirst: one.hasAnsweredAtFirst }));
+    return [...new Set(answering.map(([node]) => node))].sort();
+  }
+
+  /** The counts of the node's first reads and writes, from before the first fault. */
+  firstSample(node: string): NodeStreak['sample'] {
+    const [reads, writes] = [this.through(node, 'read').sample, this.through(node, 'write').sample];
+    return { tried: reads.tried + writes.tried, ok: reads.ok + writes.ok };
   }
 
   /** The streaks of the system and of these nodes. Each key is the phrase that describes a failure of that streak. */

@@ -34,7 +34,7 @@ async function status(node: Address, signal: AbortSignal): Promise<SystemStatus>
   signal.addEventListener('abort', close);
   try {
     const { role, term } = await ask<Status>(peer, 'status', {});
-    return { isLeader: role === 'leader', term };
+    return { isLeader: role === 'leader', isStandby: role !== 'leader', term };
   } finally {
     signal.removeEventListener('abort', close);
     close();

@@ -1,4 +1,7 @@
-import type { SystemNode } from '../../../../../packages/chaos/src/runner/environment/define-system.ts';
+import type {
+  SystemNode,
+  SystemStatus,
+} from '../../../../../packages/chaos/src/runner/environment/define-system.ts';
 import { workloads } from '../../../../../packages/chaos/src/runner/index.ts';
 import type { TestDefinition } from '../../../../../packages/chaos/src/runner/test-file/test-definition.ts';
 import { Link } from './servers/network.ts';
@@ -24,12 +27,13 @@ async function ask<Reply>(link: Link, method: string, body: unknown): Promise<Re
   return reply;
 }
 
-async function status(node: Address, signal: AbortSignal): Promise<Status> {
+async function status(node: Address, signal: AbortSignal): Promise<SystemStatus> {
   const link = new Link(node);
   const close = (): void => link.close();
   signal.addEventListener('abort', close);
   try {
-    return await ask<Status>(link, 'status', {});
+    const answer = await ask<Status>(link, 'status', {});
+    return { ...answer, isStandby: !answer.isLeader };
   } finally {
     signal.removeEventListener('abort', close);
     close();

@@ -570,6 +570,8 @@ it('the reads between faults end a run at the outage that revealed a loss, but c
   const setUp = (cluster: Cluster): unknown => (cluster.onOutage = () => store.forget());
   const client = clientOf((_, operation) => store.apply(operation));
   const { results } = await run({ setUp, stopAtFirstViolation: true }, { workload: 'set', client });
-  expect(results.reasons[0]).toMatch(/ after: all nodes killed at once at [\d.]+ s; .* more faults/);
-  expect(results.survival?.at(-1)).toMatchObject({ name: 'kills of a majority', data: 'undecided' });
+  // The newest of the lost writes has no other suspect.
+  expect(results.reasons[0]).toMatch(/ after: all nodes killed at once at [\d.]+ s\.$/);
+  expect(results.reasons.at(-1)).toMatch(/ after: all nodes killed at once at [\d.]+ s; .* more faults/);
+  expect(results.survival?.at(-1)).toMatchObject({ name: 'kills of a majority', data: 'violated' });
 });

@@ -50,6 +50,10 @@ export class ClusterMonitor {
     return this.#poller.roles().leader;
   }
 
+  get standbys(): string[] {
+    return [...this.#poller.standbys].sort();
+  }
+
   start(): void {
     const { environment, intervalMs = 200 } = this.#options;
     const watched = new Map<string, Promise<void>>();

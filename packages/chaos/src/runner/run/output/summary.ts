@@ -6,6 +6,7 @@ import { quoteForShell } from '../../../util/shell-words.ts';
 import { formatDuration } from '../../../util/temporal.ts';
 import { INSTALL_LIBFAKETIME } from '../../environment/controls/clock/faketime.ts';
 import { hasEffect } from '../../history/fault-record.ts';
+import { hasReason } from '../../history/reason.ts';
 import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
 import { describeCounts, hasWrongAnswer, INVARIANTS } from '../../verdict/all-checks.ts';
@@ -27,7 +28,6 @@ const LABEL_WIDTH = 12;
 
 /** A human-readable summary of a run. */
 export function summarize(experiment: ExperimentRecord, results: Results, report: string): string {
-  const { operations, faults } = results;
   const lines = [
     '',
     `${results.verdict.toUpperCase()}: ${verdictSentence(experiment, results)}`,
@@ -36,6 +36,26 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...(results.remarks ?? []).map((remark) => `  ! ${remark}`),
     ...crashes(results),
     ...exits(results),
+    ...(hasDoneNothing(results) ? [] : describeWork(experiment, results)),
+    `Seed:       ${experiment.seed}`,
+    ...(experiment.command === undefined ? [] : [`Run again:  ${ownCommand(experiment.command)}`]),
+    ...withoutAids(experiment, results),
+    ...shrinkCommand(experiment, results, report),
+    `Report:     ${report}`,
+    '',
+  ];
+  return printable(lines.join('\n'));
+}
+
+/** Whether the run failed or was interrupted before its first operation, so that it has no figures worth showing. */
+function hasDoneNothing({ operations: { ok, fail, info }, faults, causes }: Results): boolean {
+  const hasEnded = hasReason(causes, 'run_failed') || hasReason(causes, 'interrupted');
+  return hasEnded && ok + fail + info + faults.windows.length === 0;
+}
+
+function describeWork(experiment: ExperimentRecord, results: Results): string[] {
+  const { operations, faults } = results;
+  return [
     `Operations: ${operations.ok} ok, ${operations.fail} failed, ${operations.info} unknown${byFunction(results)}`,
     ...describeFigures(results).flatMap(([label, text]) => labelled(label, [text])),
     ...labelled('Checked', checked(results)),
@@ -48,14 +68,7 @@ export function summarize(experiment: ExperimentRecord, results: Results, report
     ...exposure(experiment, results),
     ...recoveries(results),
     ...memory(experiment, results),
-    `Seed:       ${experiment.seed}`,
-    ...(experiment.command === undefined ? [] : [`Run again:  ${ownCommand(experiment.command)}`]),
-    ...withoutAids(experiment, results),
-    ...shrinkCommand(experiment, results, report),
-    `Report:     ${report}`,
-    '',
   ];
-  return printable(lines.join('\n'));
 }
 
 /** Two lines for each assumption: what was assumed, and the declaration that removes it. */
@@ -263,9 +276,7 @@ function exposure(experiment: ExperimentRecord, results: Results): string[] {
 function unreached({ stoppedAtSeconds }: ExperimentRecord, { causes = [] }: Results): string {
   const mayHaveEndedEarly =
     stoppedAtSeconds !== undefined ||
-    causes.some(({ code }) =>
-      ['interrupted', 'not_recovered', 'needs_operator', 'run_failed'].includes(code),
-    );
+    causes.some(({ code }) => ['interrupted', 'not_recovered', 'run_failed'].includes(code));
   return mayHaveEndedEarly ? 'any faults that the run did not reach' : 'nothing that the run planned';
 }
 

@@ -14,6 +14,7 @@ interface EndedRun {
   readonly minOperations: number;
   readonly stoppedAtSeconds: number | undefined;
   readonly finalState: FinalState | undefined;
+  readonly monitor: { readonly standbys: readonly string[] };
   readonly faults: {
     readonly required: readonly string[];
     readonly thoroughEffects: readonly string[] | undefined;
@@ -35,7 +36,7 @@ export function describeEnd(
   run: EndedRun,
   { view, relay, failures, isPerformed, ratePerSecond }: Circumstances,
 ): RunEnd {
-  const { minOperations, finalState, assumptions, faults } = run;
+  const { minOperations, finalState, assumptions, faults, monitor } = run;
   const mistakes = failures.filter(({ aborted }) => aborted).map(({ reason }) => messageOf(reason));
   const failed = isPerformed || mistakes.length > 0 ? mistakes : ['the run failed'];
   const troubles = [...run.runErrors, ...failed.map((message): Reason => ({ code: 'run_failed', message }))];
@@ -46,6 +47,7 @@ export function describeEnd(
     succeeded: view.succeeded,
     ...storeTroubles(troubles),
     ...(assumptions.length > 0 && { assumptions }),
+    ...(monitor.standbys.length > 0 && { standbys: monitor.standbys }),
     wasStopped: run.stoppedAtSeconds !== undefined,
     ...definedOf({ ending: finalState, thoroughEffects: faults.thoroughEffects }),
     ...(relay && { messages: relay.counts, ...definedOf({ ratePerSecond }) }),

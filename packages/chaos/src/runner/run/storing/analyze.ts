@@ -4,10 +4,10 @@ import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { ChaosError, HistoryFormatError } from '../../../errors.ts';
-import { hasReason, REASON_CODES, TRUNCATED } from '../../history/reason.ts';
+import { hasReason, TRUNCATED } from '../../history/reason.ts';
 import { finalState } from '../../history/schema.ts';
 import { readTroubles, storeTroubles } from '../../history/troubles.ts';
-import { refuseOtherCheckers, upgradeRecord } from '../../history/upgrade.ts';
+import { refuseOtherCheckers, STORED_REASON_CODES, upgradeRecord } from '../../history/upgrade.ts';
 import { HistoryCheck } from '../../verdict/history-check.ts';
 import type { ExperimentRecord, Results } from '../../verdict/results.ts';
 import { parseIsolation } from '../../workloads/options.ts';
@@ -61,7 +61,7 @@ const experimentRecord = z.looseObject({
   hasRaftLogs: z.boolean().optional(),
   areLogsUnchecked: z.boolean().optional(),
   troubles: z.array(text).optional(),
-  troubleCodes: z.array(z.enum(REASON_CODES)).optional(),
+  troubleCodes: z.array(z.enum(STORED_REASON_CODES)).optional(),
   afterOutage: text.optional(),
   caveats: z.array(text).optional(),
   aids: z.array(text).optional(),

@@ -46,16 +46,9 @@ export function quoteCrash({ log }: Crash): readonly string[] {
   return withError(log, QUOTED_LINES);
 }
 
-/**
- * Crashes at the start are excused, because many services exit until their peers are up. A stored run of an earlier
- * release may also have excused the crashes of a system that seemed to wait for an operator.
- */
+/** Crashes at the start are excused, because many services exit until their peers are up. */
 export function judgeCrashes(view: RunView): CheckerResult {
-  const awaitsOperator = view.end?.troubleCodes.includes('needs_operator') === true;
-  const excusedFrom = awaitsOperator ? view.faults.latestOfMajority?.from : undefined;
-  const crashes = findCrashes(view).filter(
-    ({ isAtStart, time }) => !isAtStart && time < (excusedFrom ?? Infinity),
-  );
+  const crashes = findCrashes(view).filter(({ isAtStart }) => !isAtStart);
   return resultOf(crashes.map(describeCrash));
 }
 

@@ -82,8 +82,13 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     );
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
-  const goals = run.isTimeLimited === true ? countGoals(view) : undefined;
+  const goals = run.isTimeLimited === true && hasUsedItsTime(view) ? countGoals(view) : undefined;
   return goals !== undefined && goals.met < goals.all ? { ...exposure, goals } : exposure;
+}
+
+/** False if something other than the time limit may have ended the faults. */
+function hasUsedItsTime({ phases, end }: RunView): boolean {
+  return phases.has('quiet') && end?.troubleCodes.includes('not_recovered') !== true;
 }
 
 /**
