@@ -3,19 +3,15 @@
 // holds for every replica.
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { CompletedOperation } from '../../history/completed-operation.ts';
-import type { Json, Operation } from '../../history/operation.ts';
+import type { Operation } from '../../history/operation.ts';
 import { canonical } from '../../view/comparison.ts';
 import { Confirmation, REPEAT_MS } from '../../workloads/confirmation.ts';
+import type { AnsweredRead } from './final-answers.ts';
 import type { Patience } from './patience.ts';
 
 /** The pause before a round that had another answer is repeated. */
 const PAUSE_MS = 500;
 const ROUND = 'round';
-
-export interface AnsweredRead {
-  readonly operation: Operation;
-  readonly result: Json;
-}
 
 interface RepeatParts {
   readonly read: (operation: Operation) => Promise<CompletedOperation>;
@@ -25,7 +21,7 @@ interface RepeatParts {
 }
 
 /** A read whose answer could not be confirmed. */
-export interface Unconfirmed {
+interface Unconfirmed {
   readonly operation: Operation;
   readonly why: 'failed' | 'differs';
 }

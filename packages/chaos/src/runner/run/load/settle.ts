@@ -48,7 +48,7 @@ export async function settleAndRead(parts: SettleParts): Promise<void> {
   if (unread === 0 || parts.signal.aborted) return;
   parts.report(
     'not_recovered',
-    parts.clients.hasRefusedRepetition
+    parts.clients.finals.hasRefusedRepetition
       ? REFUSED_REPETITION
       : `${unread} ${unread === 1 ? 'key' : 'keys'} could not be read at the end, after all faults were repaired`,
   );
@@ -85,7 +85,7 @@ async function readAsGenerated(parts: SettleParts): Promise<number> {
   const { workload, clients, compared, mustConverge, progress, report, signal } = parts;
   const unread = await clients.finalReads(signal, compared);
   if (unread > 0 || signal.aborted || !mustConverge || workload.readsEveryNode === true) return unread;
-  const { lastReads, writes } = clients.performedFinals;
+  const { lastReads, writes } = clients.finals;
   askAboutReads(parts, writes);
   progress.awaits('the final reads to repeat their answers');
   const { operation, why } =

@@ -57,10 +57,10 @@ import type { ClientActivity } from '../../workloads/workload.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { FaultFollower } from './fault-follower.ts';
+import { FinalAnswers } from './final-answers.ts';
 import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
 import type { Rechecks } from './rechecks.ts';
-import type { AnsweredRead } from './repeat-answers.ts';
 import type { StallMonitor } from './stall-monitor.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
@@ -138,6 +138,7 @@ const RAISED_RATE = 20;
 export class WorkloadRunner implements ClientControl {
   /** The clock of all waits for the system. */
   readonly nowMs: () => number;
+  readonly finals = new FinalAnswers();
   readonly #options: WorkloadRunnerOptions;
   readonly #clients: ConnectionPool;
   readonly #groups: readonly RunningGroup[];
@@ -154,13 +155,6 @@ export class WorkloadRunner implements ClientControl {
   #nodes = 0;
   #isLimited = false;
   #hasSucceeded = false;
-  /** The final operations that have been answered. */
-  readonly #answered = new Set<string>();
-  /** The final reads of the main group that followed its last other final operation, each with its latest answer. */
-  readonly #lastReads = new Map<string, AnsweredRead>();
-  /** By function: a final operation of the main group that may have changed something. */
-  readonly #finalWrites = new Map<string, Operation>();
-  #hasRefusedRepetition = false;
   /** Whether reads about jobs were answered. Like repetitions, they may have used up a rate limit. */
   #hasPolled = false;
   /**
@@ -276,22 +270,12 @@ export class WorkloadRunner implements ClientControl {
     if (list !== undefined) this.#main.running.restartFinal(list);
     const perform = async (process: number, operation: Operation, isMain: boolean): Promise<boolean> => {
       const isRead = isMain && this.#onlyReads(operation);
-      const id = JSON.stringify(operation);
-      const isRepeated = this.#answered.has(id);
       if (isRead) await comparer?.compare(operation);
-      const retryMs = Math.max(patienceMs, isRepeated || this.#hasPolled ? RATE_LIMIT_MS : 0);
-      const { type, result } = await this.#retry(process, operation, { final: true }, retryMs, signal);
-      this.#hasRefusedRepetition ||= isRepeated && type !== 'ok';
-      if (type !== 'ok' || !isMain) return type === 'ok';
-      this.#answered.add(id);
-      if (isRead) {
-        this.#lastReads.set(id, { operation, result });
-        comparer?.observe(operation, result);
-      } else {
-        this.#lastReads.clear();
-        this.#finalWrites.set(operation.f, operation);
-      }
-      return true;
+      const retryMs = Math.max(patienceMs, this.finals.has(operation) || this.#hasPolled ? RATE_LIMIT_MS : 0);
+      const outcome = await this.#retry(process, operation, { final: true }, retryMs, signal);
+      if (isMain) this.finals.add(operation, outcome, isRead);
+      if (isRead && outcome.type === 'ok') comparer?.observe(operation, outcome.result);
+      return outcome.type === 'ok';
     };
     const run = async (running: RunningWorkload, process: number): Promise<void> => {
       while (!signal.aborted && !this.misuse.aborted) {
@@ -319,23 +303,10 @@ export class WorkloadRunner implements ClientControl {
     return unread;
   }
 
-  /** The reads with which the final operations have ended, and one operation of each function that is not a read. */
-  get performedFinals(): {
-    readonly lastReads: readonly AnsweredRead[];
-    readonly writes: readonly Operation[];
-  } {
-    return { lastReads: [...this.#lastReads.values()], writes: [...this.#finalWrites.values()] };
-  }
-
   /** Repeats a final read until it succeeds. The checkers do not see it. */
   readAgain(operation: Operation, signal: AbortSignal): Promise<CompletedOperation> {
     const patienceMs = Math.max(this.#readyTimeoutMs, RATE_LIMIT_MS);
     return this.#retry(0, operation, { comparison: 'recheck' }, patienceMs, signal);
-  }
-
-  /** Whether a final read that had been answered failed for good when it was repeated. */
-  get hasRefusedRepetition(): boolean {
-    return this.#hasRefusedRepetition;
   }
 
   /**
