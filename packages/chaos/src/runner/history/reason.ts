@@ -10,6 +10,8 @@ export const REASON_CODES = [
   'truncated',
   'doubtful_start',
   'unsettled',
+  // Only stored runs have this code, and no other code would keep their verdicts.
+  'reused_test',
   'altered_system',
   'flooded',
   'run_failed',

@@ -89,7 +89,7 @@ describe('a history of an earlier release', () => {
 it.each([
   ['needs_operator', 'before', 'not_recovered', true],
   ['needs_operator', 'after', 'not_recovered', false],
-  ['reused_test', 'after', 'unsettled', true],
+  ['reused_test', 'after', 'reused_test', true],
 ])('a run that ended with %s, and had a crash %s a total outage', (code, when, upgraded, isViolated) => {
   const outage = faultOf({ effects: ['stops'], reach: 'all' });
   const faults = [

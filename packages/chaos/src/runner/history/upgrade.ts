@@ -101,11 +101,8 @@ const RUN_DEFAULTS: Partial<RunStart> = {
   demandsService: false,
 };
 
-/** The codes that runs up to 0.6.0 also had, each with the code that has the same effect on a verdict today. */
-const FORMER_CODES: ReadonlyMap<string, ReasonCode> = new Map([
-  ['needs_operator', 'not_recovered'],
-  ['reused_test', 'unsettled'],
-]);
+/** A code that runs up to 0.6.0 also had, with the code that has the same effect on a verdict today. */
+const FORMER_CODES: ReadonlyMap<string, ReasonCode> = new Map([['needs_operator', 'not_recovered']]);
 
 /** The codes that a stored run may contain. */
 export const STORED_REASON_CODES: readonly string[] = [...REASON_CODES, ...FORMER_CODES.keys()];

@@ -257,9 +257,11 @@ function conclude(
       code: 'violation',
       message: one.sentence + describeLocation(located.get(one)),
     }));
-  // These problems can produce a false violation, but they do not put a valid result in doubt. Both can mislead a
+  // These problems can produce a false violation, but they do not put a valid result in doubt. All three can mislead a
   // checker of the workload. Only a doubtful start can also mislead a rule.
-  const doubts = unknownReasons.filter(({ code }) => ['doubtful_start', 'unsettled'].includes(code));
+  const doubts = unknownReasons.filter(({ code }) =>
+    ['doubtful_start', 'unsettled', 'reused_test'].includes(code),
+  );
   // `unsettled` does not excuse a violation of linearizability, because a longer wait would not have removed it.
   const excuses = doubts.filter(
     ({ code }) =>
