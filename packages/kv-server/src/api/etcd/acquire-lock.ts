@@ -23,7 +23,7 @@ const REWATCH_MS = 200;
 export interface LockHolder {
   readonly key: Uint8Array;
   /** The create revision of the key, in etcd's numbering. */
-  readonly revision: number;
+  readonly revision: Int;
   readonly lease: Int;
 }
 
@@ -53,7 +53,8 @@ export function reserveName(store: EtcdStore, name: Uint8Array): Cancel {
 interface LockRequest {
   readonly name: Uint8Array;
   readonly lease: Int;
-  readonly value: Uint8Array;
+  /** A candidate's value, which replaces that of an earlier call with the same lease. Null for a lock. */
+  readonly value: Uint8Array | null;
 }
 
 /**
@@ -107,22 +108,47 @@ async function waitInQueue(
   }
 }
 
-/** Puts `key` unless it exists, and returns its create revision. */
+/** Puts `key`, and returns its create revision. A key that exists keeps its place in the queue. */
 async function enqueue(
   store: EtcdStore,
   key: Uint8Array,
-  value: Uint8Array,
+  value: Uint8Array | null,
   lease: Int,
   call: CallContext,
 ): Promise<number> {
   const request = messages.txnRequest.complete({
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
-    success: [{ request_put: { key, value, lease } }],
+    success: [{ request_put: { key, value: value ?? NOTHING, lease } }],
     failure: [{ request_range: { key } }],
   });
   const taken = await txn(store, request, call);
-  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0)?.create_revision;
-  return Number(existing ?? taken.header?.revision);
+  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0);
+  if (existing === undefined) return Number(taken.header?.revision);
+  const revision = Number(existing.create_revision);
+  // If the key is deleted before this change, the waiter's next read finds that out.
+  if (value !== null && Buffer.compare(value, existing.value ?? NOTHING) !== 0)
+    await changeEntry(store, { key, revision, lease }, value, call);
+  return revision;
+}
+
+/** Sets the value of an entry, or deletes the entry if `value` is null. Returns whether it was still in its queue. */
+export async function changeEntry(
+  store: EtcdStore,
+  { key, revision, lease }: LockHolder,
+  value: Uint8Array | null,
+  call: CallContext,
+): Promise<boolean> {
+  // A put without a lease would detach the key from its lease, and the leadership would never end.
+  const change =
+    value === null
+      ? { request_delete_range: { key } }
+      : { request_put: { key, value, lease, ignore_lease: lease === 0 } };
+  const request = messages.txnRequest.complete({
+    compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: revision }],
+    success: [change],
+  });
+  const { succeeded } = await txn(store, request, call);
+  return succeeded === true;
 }
 
 /**
@@ -143,7 +169,7 @@ async function predecessorOf(
     limit: 1,
     sort_order: messages.SORT.descend,
     sort_target: messages.TARGETS.indexOf('CREATE'),
-    max_create_revision: revision - 1,
+    max_create_revision: Number(revision) - 1,
     keys_only: true,
   });
   const ahead = await range(store, older, call);
