@@ -345,11 +345,13 @@ describe('up', () => {
       '3',
       '--data-dir',
       join(directory, 'data'),
+      '--max-value-bytes=100',
       ...(await upFlags()),
     ]);
     const url = await program.until('the URL of n1', ({ stdout }) => /n1 runs: (\S+),/.exec(stdout)?.[1]);
     await program.printed(/n\d leader term=\d+ last=\d+ commit=\d+ applied=\d+/);
     expect(await put(url, 'a', '1')).toBe(200);
+    expect(await put(url, 'a', 'x'.repeat(101))).toBe(413);
     const pids = [...program.stdout.matchAll(/process (\d+)/g)].map(([, pid]) => Number(pid));
     expect(pids).toHaveLength(3);
     expect(await program.stop('SIGINT')).toBe(0);

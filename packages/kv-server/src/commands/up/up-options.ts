@@ -1,14 +1,17 @@
 import { z } from 'zod';
 
+import { fileShape } from '../../config/configuration.ts';
 import {
   check,
   commandFor,
   described,
   factsOf,
   readFlags,
+  type Given,
   type Mistake,
 } from '../../config/option-reader.ts';
-import { origins, path, truth, wholeNumber } from '../../config/option-types.ts';
+import { path, truth, wholeNumber } from '../../config/option-types.ts';
+import type { OptionName } from '../../config/schema.ts';
 import { MAX_NODES, PEER_PORT_OFFSET } from './topology.ts';
 import { exampleOf } from '../../config/command-list.ts';
 
@@ -30,17 +33,38 @@ const upSchema = z.strictObject({
     default: 7400,
     defaultText: '7400, or as before',
   }),
-  'allowed-origins': described(origins(), {
-    description: 'Origins whose web pages may use the cluster, such as http://localhost:5173',
-    placeholder: 'origins',
-    default: '',
-    defaultText: 'none',
-  }),
   ephemeral: described(truth(), {
     description: 'Use a temporary data directory and delete it at the end',
     default: false,
   }),
 });
+
+/** The flags of `run` that `up` cannot pass on, by the reason. */
+const REFUSED: Readonly<Record<string, readonly (OptionName | 'config')[]>> = {
+  'up sets up the members itself': [
+    'node-id',
+    'cluster',
+    'cluster-id',
+    'expect',
+    'join',
+    'join-as',
+    'wait-to-be-added',
+    'stateful-set',
+    'secret-file',
+  ],
+  'each node needs its own; see --base-port': [
+    'listen-clients',
+    'listen-peers',
+    'listen-lines',
+    'listen-health',
+    'health-socket',
+    'advertise-clients',
+    'advertise-peers',
+  ],
+  'up talks to its nodes without TLS': ['tls-dir', 'require-client-cert'],
+  'up reads the logs of its nodes as JSON': ['log-format'],
+  'up takes the options of its nodes only as flags': ['config'],
+};
 
 type UpValues = z.output<typeof upSchema>;
 
@@ -61,11 +85,13 @@ export interface UpOptions {
 const NAME = 'seaworthy-server up';
 const SUMMARY =
   'Starts a local cluster, with one process per node, and shows its state until Ctrl-C. ' +
-  'In a terminal, single keys add, stop, start and remove nodes.';
+  'In a terminal, single keys add, stop, start and remove nodes. ' +
+  'Other flags of `seaworthy-server run`, such as --history-ms, are passed on to every node.';
 
 export function upHelp(): string {
   const help = described(path(), { description: 'Print this help and exit' });
-  return commandFor(NAME, SUMMARY, { ...upSchema.shape, help }).helpInformation() + exampleOf('up');
+  const shown = { ...upSchema.shape, 'allowed-origins': fileShape['allowed-origins'], help };
+  return commandFor(NAME, SUMMARY, shown).helpInformation() + exampleOf('up');
 }
 
 export function readUpOptions(
@@ -75,7 +101,16 @@ export function readUpOptions(
   | { readonly ok: false; readonly mistakes: readonly Mistake[] } {
   const mistakes: Mistake[] = [];
   const { shape } = upSchema;
-  const flags = readFlags(commandFor(NAME, SUMMARY, shape), shape, argv, mistakes);
+  const all = { ...fileShape, ...shape };
+  const flags = readFlags(
+    commandFor(NAME, SUMMARY, all),
+    all,
+    argv.filter((word) => word !== '--'),
+    mistakes,
+  );
+  const nodeFlags = [...flags].flatMap(([name, given]) =>
+    name in shape ? [] : passedOn(name, given, mistakes),
+  );
   const values: Partial<UpValues> = {};
   for (const [name, schema] of Object.entries(shape)) {
     const given = flags.get(name) ?? { value: factsOf(schema).default, source: { kind: 'default' } };
@@ -86,7 +121,13 @@ export function readUpOptions(
   if (mistakes.length > 0) return { ok: false, mistakes };
   const { nodes, ephemeral, 'data-dir': dataDirectory, 'base-port': basePort } = values as UpValues;
   const given = { nodes: flags.has('nodes'), basePort: flags.has('base-port') };
-  const allowed = (values as UpValues)['allowed-origins'];
-  const nodeFlags = allowed.length === 0 ? [] : ['--allowed-origins', allowed.join()];
   return { ok: true, options: { nodes, basePort, given, dataDirectory, ephemeral, nodeFlags } };
+}
+
+/** Checks a flag of `run` before any node starts, and returns it as one word. */
+function passedOn(name: string, given: Given, mistakes: Mistake[]): string {
+  const why = Object.entries(REFUSED).find(([, names]) => names.includes(name as OptionName))?.[0];
+  if (why === undefined) check(name, fileShape[name as OptionName], given, mistakes);
+  else mistakes.push(`--${name}: cannot be passed on to the nodes: ${why}`);
+  return given.value === true ? `--${name}` : `--${name}=${String(given.value)}`;
 }
