@@ -16,11 +16,12 @@ import { buffersFor, RUNTIME_BYTES, stateMemoryOf, whyNotFitting } from '../admi
 import type { RateLimits } from '../admission/rate-limiter.ts';
 import { DEFAULT_SETTINGS, type Settings } from '../machine/entries/settings.ts';
 import { protectionMistakes, useOf } from '../server/protection.ts';
-import type { BrowserOptions } from '../server/server-options.ts';
+import type { BrowserOptions, KvServerOptions } from '../server/server-options.ts';
 import { sendTo } from '../tracing/otlp.ts';
 import type { TracingOptions } from '../tracing/tracer.ts';
 import { derivedUrl, reachable } from './advertised-addresses.ts';
 import { engineOptions } from './engine-flags.ts';
+import { joinFlagsOf } from './join-flags.ts';
 import { orchestrationOptions, whyNoStatefulSet, type OrchestrationConfiguration } from './kubernetes.ts';
 import {
   check,
@@ -54,6 +55,7 @@ export interface Configuration extends EngineOptions, BrowserOptions, Orchestrat
   /** Peers to join through. Empty if the node waits to be added; null if it does not join. */
   readonly join: readonly Address[] | null;
   readonly joinAs: Options['join-as'];
+  readonly joinFlags?: KvServerOptions['joinFlags'];
   /** The backup from which a new cluster starts. The files need not exist once the cluster is running. */
   readonly restore?: Readonly<{ file: string; keyFile: string | undefined; endsLeases: boolean }>;
   readonly listenClients: Address;
@@ -151,6 +153,7 @@ export function readConfiguration(input: ConfigurationInput): ConfigurationResul
     ...toConfiguration(reading.values as Options, secret, reading.isGiven('repair')),
     ...orchestrationOptions(reading.values as Options, input.env),
     ...firstAccess,
+    joinFlags: joinFlagsOf(reading),
   };
   warnings.push(...urlWarnings(reading), ...memoryWarnings(configuration));
   if (secret instanceof Uint8Array) warnings.push(BINARY_SECRET);

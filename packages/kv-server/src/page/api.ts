@@ -1,4 +1,4 @@
-import { batch, signal } from '@preact/signals';
+import { authorization } from './credentials.ts';
 
 /** An error response of the server. */
 export class ApiError extends Error {
@@ -18,52 +18,45 @@ export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** The user's credentials. They are kept only in memory, so a reload forgets them. */
-let authorization: string | null = null;
-/** Whether the server requires authentication. */
-export const needsLogin = signal(false);
-
-/** The name of the user who logged in last. */
-export const loggedInAs = signal<string | null>(null);
-
-export function basicAuthorization(user: string, password: string): string {
-  return `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`${user}:${password}`)))}`;
+/** The message of an error, with a capital letter and a full stop. */
+export function sentenceOf(error: unknown): string {
+  return messageOf(error)
+    .replace(/^./, (first) => first.toUpperCase())
+    .replace(/\.?$/, '.');
 }
 
-/** Sends this `Authorization` header with all further requests. */
-export function logInWith(header: string, user: string): void {
-  authorization = header;
-  batch(() => {
-    needsLogin.value = false;
-    loggedInAs.value = user;
-  });
+/** The connection failed, or the server hangs. */
+export class NoAnswerError extends Error {
+  constructor(options?: ErrorOptions) {
+    super('the server does not answer', options);
+  }
 }
 
-export function logIn(user: string, password: string): void {
-  logInWith(basicAuthorization(user, password), user);
-}
+let waiting = new AbortController();
 
-export function isLoggedInByPassword(): boolean {
-  return authorization?.startsWith('Basic ') === true;
-}
-
-/** Logs out by reloading the page, so that none of the data that the user was allowed to read remains on it. */
-export function logOut(): void {
-  location.reload();
+/** Makes all requests in flight fail with a {@link NoAnswerError}. */
+export function abortRequests(): void {
+  waiting.abort(new NoAnswerError());
+  waiting = new AbortController();
 }
 
 /** Sends a request to the server. Paths are relative, so that the page also works under a proxy's path prefix. */
-export async function send(path: string, options: RequestInit = {}): Promise<Response> {
+async function send(path: string, options: RequestInit = {}): Promise<Response> {
   const headers = new Headers(options.headers);
-  if (authorization !== null && !headers.has('authorization')) headers.set('authorization', authorization);
+  const login = authorization();
+  if (login !== null && !headers.has('authorization')) headers.set('authorization', login);
   if (typeof options.body === 'string') headers.set('content-type', 'application/json');
   // Ask the server to forward the request instead of redirecting it, because the page is not allowed to follow a
   // redirect to another origin.
   if (options.method !== undefined) headers.set('seaworthy-pass-on', 'true');
+  const signal = AbortSignal.any([waiting.signal, ...(options.signal ? [options.signal] : [])]);
   // Without `omit`, a 401 would open the browser's own password dialog.
-  const response = await fetch(path, { ...options, headers, credentials: 'omit' });
+  const response = await fetch(path, { ...options, headers, signal, credentials: 'omit' }).catch(
+    (cause: unknown) => {
+      throw signal.aborted ? cause : new NoAnswerError({ cause });
+    },
+  );
   if (response.ok) return response;
-  if (response.status === 401) needsLogin.value = true;
   const body: unknown = await response.json().catch(() => ({}));
   throw new ApiError(response.status, (body ?? {}) as Readonly<Record<string, unknown>>);
 }

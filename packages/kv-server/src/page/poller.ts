@@ -5,15 +5,14 @@ import { messageOf } from './api.ts';
 import { summaryOf } from './headline.ts';
 import { poll } from './poll.ts';
 import { route } from './router.ts';
-import { isFile, lostSince, shown } from './state.ts';
+import { isFile, lostForMs, shown } from './state.ts';
 import { notice } from './ui/index.ts';
 
 /** Why the cluster cannot serve a current read or a change; null if it can. */
 export const outage = computed<'recording' | 'connecting' | 'lost' | 'election' | 'majority' | null>(() => {
   if (isFile.value) return 'recording';
-  if (lostSince.value !== null) return 'lost';
-  const { recording } = shown.value;
-  const frame = recording.frameAt(recording.to);
+  if (lostForMs.value !== null) return 'lost';
+  const frame = shown.value.recording.latest;
   if (frame === null) return 'connecting';
   const { leader, spare } = summaryOf(frame);
   return leader !== null ? null : spare < 0 ? 'majority' : 'election';
@@ -21,6 +20,7 @@ export const outage = computed<'recording' | 'connecting' | 'lost' | 'election' 
 
 /** The tooltip that explains why controls that make changes are disabled, or null if they are enabled. */
 export function whyUnavailable(): string | null {
+  if (outage.value === 'lost') return 'The server does not answer';
   return outage.value === null ? null : 'Not possible until the cluster has a majority and a leader';
 }
 
@@ -72,6 +72,7 @@ export class Poller {
     if (outage.value === 'majority')
       return notice('warn', `The cluster has no majority, so ${what} cannot be read or changed.${stale}`);
     if (outage.value === 'election') return notice('warn', `The cluster is electing a leader.${stale}`);
+    if (outage.value === 'lost' && hasData) return notice('warn', stale.trim());
     const error = outage.value === null ? this.#error.value : null;
     return error === null ? null : notice('warn', `Could not read ${what}: ${error}.${stale}`);
   }

@@ -100,6 +100,33 @@ describe('a recording', () => {
     expect([roleAt(1_099), roleAt(1_100)]).toEqual(['follower', 'candidate']);
   });
 
+  it('knows nothing about a gap, even when it is thinned out and saved, and reuses no report from before it', () => {
+    const recording = new Recording();
+    const add = (...lines: readonly LiveLine[]): void => lines.forEach((line) => recording.add(line));
+    add(...VOTERS.map((node) => lineOf(node, 1_000, 'n1')), tick(1_000), tick(1_250));
+    add(lineOf('n3', 11_000, null), silent('n1', 11_000), tick(11_000));
+    expect(recording.to).toBe(1_250);
+    add(silent('n2', 11_250), tick(11_250));
+    expect(headlineOf(recording.latest as never)).toMatch(/^1 of 3 nodes up/);
+    for (let at = 12_000; at < 7_200_000; at += 1_000) add(tick(at));
+    for (const each of [recording, Recording.of([...recording.lines()])])
+      expect([999, 1_100, 1_251, 11_249, 11_250, 40_000].map((at) => each.stillAt(at) !== null)).toEqual([
+        false,
+        true,
+        false,
+        false,
+        true,
+        true,
+      ]);
+  });
+
+  it("follows the present when the server's clock is set back", () => {
+    const recording = new Recording();
+    for (const line of [lineOf('n1', 1_000, 'n1'), ...[1_000, 2_000, 3_000, 4_000, 1_500].map(tick)])
+      recording.add(line);
+    expect(recording.frames.map(({ at }) => at)).toEqual([1_000, 1_500]);
+  });
+
   it('keeps the data of a whole day in little memory', () => {
     const recording = new Recording();
     for (let at = 0; at < 86_400_000; at += 1_000) {

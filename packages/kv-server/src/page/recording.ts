@@ -19,6 +19,8 @@ export interface NodeSample {
 export interface Frame {
   readonly at: number;
   readonly nodes: ReadonlyMap<string, NodeSample>;
+  /** Whether the time since the previous frame was not seen. */
+  readonly isAfterGap?: boolean;
 }
 
 /** An event as readable text. */
@@ -38,6 +40,13 @@ const DETAIL = [
   { youngerThan: 86_400_000, every: 60_000 },
 ] as const;
 const MAX_EVENTS = 10_000;
+/** The feed ticks four times a second. If two ticks are further apart than this, the time between them was not seen. */
+export const GAP_MS = 3_000;
+/** The same limit for the part of a saved recording that has one frame per minute. */
+const THINNED_GAP_MS = 125_000;
+
+/** A line of the feed or of a file. Downsampling would hide a short gap, so a file marks each gap. */
+export type RecordedLine = LiveLine & { readonly isAfterGap?: true };
 
 /** The history of a cluster. Every view is a function of the recording and a point in time. */
 export class Recording {
@@ -49,7 +58,20 @@ export class Recording {
   #frames: Frame[] = [];
   /** A cache of the formatted events, which is reset to null when a new event arrives. */
   #formatted: readonly FormattedEvent[] | null = null;
+  /** Whether the next frame follows a gap. */
+  #isInterrupted = false;
+  /** The frames before this time were downsampled to one per minute before they were added. */
+  #thinnedBefore = -Infinity;
   readonly messages = new MessageLog();
+
+  /** Rebuilds a recording from the lines of a file. */
+  static of(lines: readonly RecordedLine[]): Recording {
+    const recording = new Recording();
+    recording.#thinnedBefore =
+      (lines.findLast((line) => line.kind === 'tick')?.at ?? 0) - DETAIL[1].youngerThan;
+    for (const line of lines) recording.add(line);
+    return recording;
+  }
 
   get frames(): readonly Frame[] {
     return this.#frames;
@@ -67,7 +89,17 @@ export class Recording {
     return this.#frames.at(-1)?.at ?? 0;
   }
 
-  add(line: LiveLine): void {
+  /** The cluster as it was last seen, however long ago that is. */
+  get latest(): Frame | null {
+    return this.#frames.at(-1) ?? null;
+  }
+
+  /** Notes that the feed has ended, so that the time until the next frame is not seen. */
+  interrupt(): void {
+    this.#isInterrupted = true;
+  }
+
+  add(line: RecordedLine): void {
     switch (line.kind) {
       case 'node':
         this.#nodes.set(line.node, { at: line.at, look: line.look, silentSince: null, why: '' });
@@ -93,22 +125,33 @@ export class Recording {
         this.#formatted = null;
         return;
       case 'tick':
+        if (line.isAfterGap === true) this.interrupt();
         return this.#addFrame(line.at, line.nodes);
     }
   }
 
-  /** The cluster as it was at a moment. */
+  /** The last frame up to a moment, or else the first frame. See {@link hasSeen} for whether it describes that moment. */
   frameAt(moment: number): Frame | null {
     return this.#frames[Math.max(0, firstAfter(this.#frames, moment) - 1)] ?? null;
   }
 
+  /** Whether the recording covers a moment. Nothing is known about the cluster at any other. */
+  hasSeen(moment: number): boolean {
+    const next = firstAfter(this.#frames, moment);
+    const [before, after] = [this.#frames[next - 1], this.#frames[next]];
+    return (
+      before !== undefined && (before.at === moment || (after !== undefined && after.isAfterGap !== true))
+    );
+  }
+
   /**
-   * Like {@link frameAt}, but with roles and terms that are exact to the millisecond. This matters because nodes are
-   * sampled only four times a second, and an election can fit between two samples.
+   * The cluster at a moment, or null if the moment was not seen. Unlike {@link frameAt}, it has roles and terms that
+   * are exact to the millisecond. This matters because nodes are sampled only four times a second, and an election can
+   * fit between two samples.
    */
   stillAt(moment: number): Frame | null {
     const frame = this.frameAt(moment);
-    if (frame === null) return null;
+    if (frame === null || !this.hasSeen(moment)) return null;
     const nodes = new Map(frame.nodes);
     for (const { node, seen } of this.#raw) {
       const sample = nodes.get(node);
@@ -129,19 +172,19 @@ export class Recording {
   }
 
   /** Serializes the recording as feed lines that rebuild it. */
-  *lines(): Generator<LiveLine, void, undefined> {
+  *lines(): Generator<RecordedLine, void, undefined> {
     for (const { node, seen } of this.#raw) yield { kind: 'events', node, events: [seen] };
     yield* this.#notes;
     yield* this.messages.lines();
     let before: Frame['nodes'] = new Map();
-    for (const { at, nodes } of this.#frames) {
+    for (const { at, nodes, isAfterGap } of this.#frames) {
       for (const [node, sample] of nodes) {
         if (before.get(node) === sample) continue;
         const { look, silentSince, why } = sample;
         if (look !== null) yield { kind: 'node', node, at: sample.at, look };
         if (silentSince !== null) yield { kind: 'silent', node, at: silentSince, why };
       }
-      yield { kind: 'tick', at, nodes: [...nodes.keys()] };
+      yield { kind: 'tick', at, nodes: [...nodes.keys()], ...(isAfterGap === true && { isAfterGap }) };
       before = nodes;
     }
   }
@@ -150,8 +193,30 @@ export class Recording {
     // Drop removed members, so that they are not shown as unresponsive.
     for (const node of this.#nodes.keys()) if (!members.includes(node)) this.#nodes.delete(node);
     if (this.#nodes.size === 0) return;
-    this.#frames.push({ at, nodes: new Map(this.#nodes) });
+    const last = this.latest;
+    if (last !== null && at - last.at > (last.at < this.#thinnedBefore ? THINNED_GAP_MS : GAP_MS))
+      this.interrupt();
+    const isAfterGap = last !== null && this.#isInterrupted;
+    if (isAfterGap && !this.#resume(last, at)) return;
+    // The frames must stay in order, even if the server's clock was set back.
+    const isReplaced = (frame: Frame): boolean => frame.at >= at;
+    const replaced =
+      last !== null && isReplaced(last) ? this.#frames.splice(this.#frames.findIndex(isReplaced)) : [];
+    this.#frames.push({
+      at,
+      nodes: new Map(this.#nodes),
+      isAfterGap: isAfterGap || replaced[0]?.isAfterGap === true,
+    });
+    this.#isInterrupted = false;
     if (this.#frames.length % 100 === 0) this.#frames = thin(this.#frames, at);
+  }
+
+  /** Forgets what the nodes reported before a gap. Returns false until every node has been polled again. */
+  #resume(last: Frame, at: number): boolean {
+    if ([...this.#nodes].some(([node, sample]) => sample === last.nodes.get(node))) return false;
+    for (const [node, { silentSince, why }] of this.#nodes)
+      if (silentSince !== null) this.#nodes.set(node, { at, look: null, silentSince: at, why });
+    return true;
   }
 
   #addEvents(node: string, events: readonly SeenEvent[]): void {
@@ -167,9 +232,10 @@ export class Recording {
 
 function thin(frames: readonly Frame[], now: number): Frame[] {
   let last = -Infinity;
-  return frames.filter(({ at }) => {
+  return frames.filter(({ at, isAfterGap }, position) => {
     const detail = DETAIL.find(({ youngerThan }) => now - at < youngerThan);
-    if (detail === undefined || at - last < detail.every) return false;
+    const bordersGap = isAfterGap === true || frames[position + 1]?.isAfterGap === true;
+    if (detail === undefined || (at - last < detail.every && !bordersGap)) return false;
     last = at;
     return true;
   });

@@ -1,5 +1,6 @@
 import { batch, effect, signal, untracked, type ReadonlySignal } from '@preact/signals';
 
+import { guardHistoryEntry, hasLoginEnded } from './credentials.ts';
 import { hrefOf, parseRoute, type Route } from './route.ts';
 import type { View } from './view.ts';
 
@@ -21,6 +22,7 @@ let readLocation = (): void => undefined;
  * search.
  */
 export function navigate(path: string, params: Route['params'] = {}, { replace = false } = {}): void {
+  if (hasLoginEnded.peek()) return;
   const href = hrefOf(path, params);
   if (replace || href === location.hash) history.replaceState(null, '', href);
   else history.pushState(null, '', href);
@@ -32,6 +34,7 @@ export function startRouter(views: readonly [View, ...View[]]): void {
   const named = (wanted: string): View | undefined => views.find(({ name }) => name === wanted);
   const home = named(view.peek()) ?? views[0];
   readLocation = () => {
+    guardHistoryEntry();
     const { path, params } = parseRoute(location.hash);
     const found = views.find((each) => each.path === path) ?? home;
     const before = current.peek();

@@ -21,7 +21,11 @@ it('the page renders a backlog of ticks only once, at the next animation frame',
 
   // At the end of the feed, the page sets a timer to connect again.
   await new Promise((setTimeout) => {
-    vi.stubGlobal('window', { setTimeout, requestAnimationFrame: (run: () => void) => frames.push(run) });
+    vi.stubGlobal('window', {
+      setTimeout,
+      setInterval: () => 0,
+      requestAnimationFrame: (run: () => void) => frames.push(run),
+    });
     void follow();
   });
   for (const run of frames) run();

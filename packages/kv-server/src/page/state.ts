@@ -1,28 +1,38 @@
-import { computed, signal } from '@preact/signals';
+import { batch, computed, signal } from '@preact/signals';
 
 import type { LiveLine } from '../api/live/live-feed.ts';
 import { linesOf } from './api.ts';
-import { Recording, type Frame } from './recording.ts';
+import { GAP_MS, Recording, type Frame, type RecordedLine } from './recording.ts';
 
 /** The moment that is shown, or null for the present. */
 export const moment = signal<number | null>(null);
 /** Incremented to trigger a render, as the recording itself is not a signal. */
 const updates = signal(0);
-/** When the feed was lost, by the browser's clock. */
-export const lostSince = signal<number | null>(null);
-/** Whether the page shows a recording from a file instead of a live cluster. */
-export const isFile = signal(false);
 
-let recording = new Recording();
+/** The recording of the live cluster. It continues while a file is shown. */
+const live = new Recording();
+const file = signal<Recording | null>(null);
+/** Whether the page shows a recording from a file instead of a live cluster. */
+export const isFile = computed<boolean>(() => file.value !== null);
+
+/** For how long the feed has brought no news. Null unless that is too long to trust the last news. */
+export const lostForMs = signal<number | null>(null);
 
 export const shown = computed<{
   readonly recording: Recording;
+  /** The cluster at the moment that is shown; null if the page did not see that moment. */
   readonly frame: Frame | null;
   readonly at: number;
+  /** The end of the time line. While the feed is lost, it is later than the end of the recording. */
+  readonly present: number;
 }>(() => {
   void updates.value;
-  const at = moment.value ?? recording.to;
-  return { recording, frame: moment.value === null ? recording.frameAt(at) : recording.stillAt(at), at };
+  const recording = file.value ?? live;
+  const present = recording.to + (isFile.value ? 0 : (lostForMs.value ?? 0));
+  const at = moment.value ?? present;
+  const isLost = !isFile.value && lostForMs.value !== null;
+  const frame = moment.value !== null ? recording.stillAt(at) : isLost ? null : recording.latest;
+  return { recording, frame, at, present };
 });
 
 /** The replay speed; 0 is paused. */
@@ -46,6 +56,7 @@ function resume(now: number): void {
   const passedMs = Math.min(MAX_FRAME_MS, Math.max(0, now - drawnAt));
   const next = moment.value + passedMs * speed.value;
   drawnAt = now;
+  const { recording } = shown.value;
   if (next < recording.to) {
     moment.value = next;
     window.requestAnimationFrame(resume);
@@ -59,7 +70,9 @@ function resume(now: number): void {
 export const STEP_MS = 5_000;
 
 const RETRY_MS = 1_000;
-let feed = new AbortController();
+const WATCH_MS = 500;
+/** A connection that is silent for this long is replaced, because it may have broken without either side noticing. */
+const RECONNECT_MS = 15_000;
 
 let isRenderDue = false;
 
@@ -77,57 +90,78 @@ function renderAtNextFrame(): void {
   });
 }
 
-/** Follows the cluster's live feed until a file is opened. */
+/** Follows the cluster's live feed. A hung server keeps its connections open, so only its silence gives it away. */
 export async function follow(): Promise<void> {
-  const { signal: end } = feed;
+  let connection = new AbortController();
+  let [newsAt, heardAt] = [Date.now(), Date.now()];
+  window.setInterval(() => {
+    const now = Date.now();
+    if (now - newsAt > GAP_MS) lostForMs.value = now - newsAt;
+    if (now - heardAt > RECONNECT_MS) connection.abort();
+  }, WATCH_MS);
   for (;;) {
     try {
-      for await (const line of linesOf('v1/live', end)) {
-        recording.add(line as LiveLine);
-        lostSince.value = null;
-        // Render after a tick, not after each line.
-        if ((line as LiveLine).kind === 'tick' && !document.hidden) renderAtNextFrame();
+      for await (const line of linesOf('v1/live', connection.signal)) {
+        const before = live.latest;
+        live.add(line as LiveLine);
+        heardAt = Date.now();
+        // Render after a new frame, not after each line.
+        if (live.latest === before) continue;
+        newsAt = heardAt;
+        lostForMs.value = null;
+        if (!document.hidden) renderAtNextFrame();
       }
     } catch {
       // The loop reconnects.
     }
-    if (end.aborted) return;
-    lostSince.value ??= Date.now();
+    live.interrupt();
     await new Promise((resolve) => window.setTimeout(resolve, RETRY_MS));
-    // Render again to update the age in the warning.
-    updates.value++;
+    connection = new AbortController();
+    heardAt = Date.now();
   }
 }
 
 export function save(): void {
-  const file = new Blob([...recording.lines()].map((line) => `${JSON.stringify(line)}\n`));
+  const { recording } = shown.value;
+  const saved = new Blob([...recording.lines()].map((line) => `${JSON.stringify(line)}\n`));
   const link = document.createElement('a');
-  link.href = URL.createObjectURL(file);
+  link.href = URL.createObjectURL(saved);
   link.download = `seaworthy-${new Date(recording.to).toISOString().replaceAll(':', '')}.jsonl`;
   link.click();
   URL.revokeObjectURL(link.href);
 }
 
-/** Opens a saved recording. Rejects if the file is not a recording. */
-export async function open(file: Blob): Promise<void> {
-  const next = new Recording();
-  for (const line of (await file.text()).split('\n')) if (line !== '') next.add(JSON.parse(line) as LiveLine);
-  if (next.frames.length === 0) throw new Error('the file contains no recording');
-  feed.abort();
-  recording = next;
-  isFile.value = true;
-  lostSince.value = null;
-  moment.value = next.from;
-  updates.value++;
+/**
+ * Opens a saved recording, and resolves with whether it was whole. Its last line is cut off if its writer was killed.
+ * Rejects if the file is not a recording.
+ */
+export async function open(saved: Blob): Promise<boolean> {
+  const texts = (await saved.text()).split('\n');
+  const lines: RecordedLine[] = [];
+  let isWhole = true;
+  for (const [position, text] of texts.entries()) {
+    try {
+      if (text.trim() !== '') lines.push(JSON.parse(text) as RecordedLine);
+    } catch (error) {
+      if (lines.length === 0 || texts.slice(position + 1).some((rest) => rest.trim() !== '')) throw error;
+      isWhole = false;
+    }
+  }
+  const recording = Recording.of(lines);
+  if (recording.latest === null) throw new Error('the file contains no recording');
+  batch(() => {
+    file.value = recording;
+    moment.value = recording.from;
+  });
+  return isWhole;
 }
 
 /** Closes the file, and shows the live cluster again. */
 export function close(): void {
-  feed = new AbortController();
-  recording = new Recording();
-  isFile.value = false;
-  moment.value = null;
-  void follow();
+  batch(() => {
+    file.value = null;
+    moment.value = null;
+  });
 }
 
 /** Jumps to the next or previous event. */

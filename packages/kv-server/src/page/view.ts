@@ -17,6 +17,8 @@ export interface View {
   readonly hasTimeline?: boolean;
   /** Whether the view requires a login while access control is on. */
   readonly needsUser?: boolean;
+  /** Whether leaving the page would lose something, such as a draft. The browser then asks first. */
+  readonly hasUnsaved?: () => boolean;
   /** The item that is open in the view, such as a key. It is used in the title of the document. */
   readonly subject?: () => string | null;
 }

@@ -42,6 +42,7 @@ const NAMES: OptionNames<KvServerOptions> = {
   memoryBytes: true,
   headroom: true,
   delaysCommits: true,
+  joinFlags: true,
   maxRequestMemoryBytes: true,
   maxQueueDelayMs: true,
   rates: true,

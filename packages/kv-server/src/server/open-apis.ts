@@ -26,6 +26,7 @@ import type { NativeApi } from '../api/native/native-api.ts';
 import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
+import type { Caller } from '../service/auth/caller.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { CompleteOptions } from './server-options.ts';
@@ -43,6 +44,23 @@ export interface ApiDependencies {
   readonly defragment: () => Promise<boolean>;
   /** The certificates for all client connections, or null if those connections are not encrypted. */
   readonly certificates: Certificates | null;
+}
+
+/** An embedded server has its secret and its certificates from its program, so their paths are placeholders. */
+function embeddedJoinFlags({
+  clusterId,
+  secret,
+  tls,
+  peerTls,
+  insecure,
+}: CompleteOptions): readonly string[][] {
+  return [
+    ['--cluster-id', clusterId],
+    ...(secret === null ? [] : [['--secret-file', 'FILE']]),
+    ...(tls === undefined ? [] : [['--tls-dir', 'DIR']]),
+    ...(peerTls === undefined ? [] : [['--peer-tls-dir', 'DIR']]),
+    ...(insecure === true ? [['--insecure']] : []),
+  ];
 }
 
 /** Opens the custom APIs that the options specify, or otherwise the standard client ports. */
@@ -98,6 +116,10 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
   const live = {
     feed: new LiveFeed({ clock, probes: () => probesFrom(seen), isOver: () => service.stopping }),
     look: (since: number) => reportNode(seen, since),
+    joinFlags: async (caller: Caller) => {
+      await service.privileges.requireRoot(caller, 'join-flags');
+      return options.joinFlags ?? embeddedJoinFlags(options);
+    },
   };
   const app = createHttpApi({
     live,

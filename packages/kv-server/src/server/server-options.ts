@@ -122,6 +122,8 @@ export interface KvServerOptions extends EngineOptions {
   readonly rootPassword?: string | undefined;
   /** Whether the access control that `rootPassword` turns on has the strict rules. Default true. */
   readonly strictAccess?: boolean | undefined;
+  /** @internal The flags that the console shows for a new node, each with its value. Default: derived from the options. */
+  readonly joinFlags?: readonly (readonly string[])[] | undefined;
   /** @internal Called in place of forming a new cluster. The server should then be stopped. */
   readonly onNewCluster?: () => void;
   /** TLS for client connections. By default, they are not encrypted. */
@@ -245,6 +247,7 @@ type OptionalParts =
   | 'onRemoved'
   | 'onNewCluster'
   | 'delaysCommits'
+  | 'joinFlags'
   | 'rootPassword'
   | 'strictAccess'
   | 'secretOptional'

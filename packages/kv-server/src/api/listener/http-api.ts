@@ -5,7 +5,7 @@ import { runInSlices } from '@seaworthy/replica/internal';
 
 import { watchSlots } from '../shared/watch-feed.ts';
 import type { Semaphore } from '../../admission/semaphore.ts';
-import type { NodeProbe, NodeReport } from '../../health/node-report.ts';
+import type { NodeProbe } from '../../health/node-report.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -25,8 +25,7 @@ import { Router } from '../http/router.ts';
 import { addSessionRoutes } from '../http/session-routes.ts';
 import { addStoreRoutes } from '../http/store-routes.ts';
 import { addWatchRoutes } from '../http/watch-routes.ts';
-import type { LiveFeed } from '../live/live-feed.ts';
-import { addLiveRoutes } from '../live/live-routes.ts';
+import { addLiveRoutes, type LiveSources } from '../live/live-routes.ts';
 
 export interface HttpApiOptions {
   readonly service: KvService;
@@ -44,7 +43,7 @@ export interface HttpApiOptions {
   /** @internal Serves etcd's version and health checks. Default: none. */
   readonly etcdHealth?: EtcdHealth;
   /** The data sources of the live page. Default: no page. */
-  readonly live?: { readonly feed: LiveFeed; readonly look: (since: number) => NodeReport };
+  readonly live?: LiveSources;
   /** Called with an error that no client caused. */
   readonly onInternal: (error: unknown) => void;
   /** Limits open watches. Default: a limiter for this API alone. */
@@ -118,7 +117,7 @@ export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
   );
   if (etcd !== undefined) addEtcdRoutes(router.app, { service, methods: etcd, onInternal });
   etcdHealth?.addRoutes(router.app);
-  if (live !== undefined) addLiveRoutes(router.app, live.feed, live.look);
+  if (live !== undefined) addLiveRoutes(router.app, live);
   router.finish(onInternal);
   return router.app;
 }

@@ -54,6 +54,16 @@ describe('the live feed', () => {
     expect(asked).toHaveLength(4);
   });
 
+  it('reports a node as silent while its poll hangs', () => {
+    const clock = new VirtualClock();
+    const probes = [{ node: 'hung', look: () => new Promise<NodeReport>(() => undefined) }];
+    const feed = new LiveFeed({ clock, isOver: () => false, probes: () => probes });
+    const kinds: string[] = [];
+    feed.join({ send: (text) => kinds.push(...linesIn(text).map(({ kind }) => kind)), end: () => undefined });
+    clock.advance(1_250);
+    expect(kinds).toEqual(['tick', 'tick', 'tick', 'tick', 'silent', 'tick']);
+  });
+
   it('sends past elections to viewers that join later', async () => {
     const clock = new VirtualClock();
     const messages = [{ type: 'heartbeat-request' }, { type: 'vote-request' }].map((message, at) => ({

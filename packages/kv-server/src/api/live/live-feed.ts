@@ -15,6 +15,8 @@ export interface LiveFeedOptions {
 
 /** The interval at which nodes are polled and viewers are updated. */
 const TICK_MS = 250;
+/** A poll of a hung node takes long to fail. After this many rounds, its last report must not pass for a current one. */
+const OVERDUE_ROUNDS = 3;
 /** A new viewer is sent the last round if that round is more recent than this. */
 const FRESH_MS = 1_000;
 /** The history kept for viewers that join later, across all nodes. */
@@ -73,7 +75,8 @@ export class LiveFeed {
    * assigned.
    */
   readonly #seen = new Map<string, { boot: number; number: number }>();
-  readonly #open = new Set<string>();
+  /** The nodes that have not answered their last poll, with the number of rounds that they have missed. */
+  readonly #open = new Map<string, number>();
   #events: { readonly node: string; readonly seen: SeenEvent }[] = [];
   #notes: LiveLine[] = [];
   /** Election messages. */
@@ -136,8 +139,15 @@ export class LiveFeed {
   #begin(): void {
     const all = this.#options.probes?.() ?? [];
     this.#round = all.map(({ node }) => node);
-    // A slow node is not polled again until it has responded.
-    for (const probe of all) if (!this.#open.has(probe.node)) void this.#probe(probe);
+    for (const probe of all) {
+      const { node } = probe;
+      const missed = this.#open.get(node);
+      // A slow node is not polled again until it has responded.
+      if (missed === undefined) void this.#probe(probe);
+      else this.#open.set(node, missed + 1);
+      if ((missed ?? 0) >= OVERDUE_ROUNDS)
+        this.#unsent.push({ kind: 'silent', node, at: this.#options.clock.wallNow(), why: 'no answer' });
+    }
   }
 
   /** Sends the buffered lines of the round, followed by its timestamp. */
@@ -154,7 +164,7 @@ export class LiveFeed {
 
   async #probe({ node, look }: NodeProbe): Promise<void> {
     const { clock } = this.#options;
-    this.#open.add(node);
+    this.#open.set(node, 0);
     const before = this.#seen.get(node);
     try {
       const { events, messages, ...state } = await look(before?.number ?? 0);

@@ -2,7 +2,8 @@ import type { Context, Hono } from 'hono';
 import { z } from 'zod';
 
 import type { NodeReport } from '../../health/node-report.ts';
-import { callerIn } from '../http/dispatch.ts';
+import type { Caller } from '../../service/auth/caller.ts';
+import { callerIn, refused } from '../http/dispatch.ts';
 import { markEndless } from '../http/endless-responses.ts';
 import { HttpError } from '../http/http-error.ts';
 import { streamHeaders } from '../http/stream-headers.ts';
@@ -13,12 +14,16 @@ import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-scr
 
 const LOOK_ROUTE = { path: '/v1/look', request: { query: z.object({ since: z.string() }) } };
 
-/** The routes of the live page, its feed, and this node's report. */
-export function addLiveRoutes(
-  app: Pick<Hono, 'get'>,
-  feed: LiveFeed,
-  look: (since: number) => NodeReport,
-): void {
+/** What the live page reads from its server. */
+export interface LiveSources {
+  readonly feed: LiveFeed;
+  readonly look: (since: number) => NodeReport;
+  /** The flags that a new node needs. They name files of this machine, so only root may read them. */
+  readonly joinFlags: (caller: Caller) => Promise<readonly (readonly string[])[]>;
+}
+
+/** The routes of the live page, its feed, this node's report, and the flags for a new node. */
+export function addLiveRoutes(app: Pick<Hono, 'get'>, { feed, look, joinFlags }: LiveSources): void {
   const { html, headers } = livePage({ pageScript, pageScriptHash, pageStyle, pageStyleHash });
   app.get('/', () => {
     feed.prepare();
@@ -33,6 +38,10 @@ export function addLiveRoutes(
     const since = Number(context.req.query('since') ?? 0);
     if (!Number.isSafeInteger(since)) throw new HttpError('invalid_request', 'expected since to be a number');
     return Response.json(look(since));
+  });
+  app.get('/v1/join-flags', async (context) => {
+    refuseUnknownQuery({ path: '/v1/join-flags' }, context);
+    return Response.json({ flags: await joinFlags(callerIn(context)).catch(refused) });
   });
 }
 

@@ -1,5 +1,7 @@
 import { nameOf, type Survivor } from '@seaworthy/replica/internal';
 
+import { shellWord } from '../../util/shell-word.ts';
+
 const DEFAULT_CLUSTER = 'seaworthy';
 
 /**
@@ -14,7 +16,9 @@ export function commandsToJoin(best: Survivor, survivors: readonly Survivor[]): 
     const directory = survivors.find((other) => other.name === name)?.directory;
     const start = commandToStart(name, best.cluster, directory);
     const join = `${start} --join ${address}`;
-    return directory === undefined ? [join] : [`mv ${quoted(directory)} ${quoted(`${directory}.old`)}`, join];
+    return directory === undefined
+      ? [join]
+      : [`mv ${shellWord(directory)} ${shellWord(`${directory}.old`)}`, join];
   });
 }
 
@@ -26,17 +30,12 @@ export function flagsToGrow(first: string): string {
 export function commandToStart(name: string, cluster: string, directory?: string): string {
   const flags = [
     `--node-id ${name}`,
-    ...(cluster === DEFAULT_CLUSTER ? [] : [`--cluster-id ${quoted(cluster)}`]),
-    ...(directory === undefined ? [] : [`--data-dir ${quoted(directory)}`]),
+    ...(cluster === DEFAULT_CLUSTER ? [] : [`--cluster-id ${shellWord(cluster)}`]),
+    ...(directory === undefined ? [] : [`--data-dir ${shellWord(directory)}`]),
   ];
   return `seaworthy-server ${flags.join(' ')}`;
 }
 
 export function commandToRecover(directories: readonly string[]): string {
-  return `seaworthy-server recover ${directories.map(quoted).join(' ')} --yes`;
-}
-
-/** Quotes a word for a POSIX shell. */
-function quoted(word: string): string {
-  return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+  return `seaworthy-server recover ${directories.map(shellWord).join(' ')} --yes`;
 }

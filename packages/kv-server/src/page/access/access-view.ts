@@ -1,14 +1,14 @@
 import { visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { isLoggedInByPassword } from '../api.ts';
+import { isLoggedInByPassword } from '../credentials.ts';
 import { h, type Child } from '../element.ts';
 import { outage, whyUnavailable } from '../poller.ts';
 import { badge, button, card, emptyState, notice, table } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import { permissionList, rolesCard, tokensCard, usersCard } from './account-cards.ts';
 import { confirmChange, outcome, poller, post, state } from './changes.ts';
-import { closeForm, formDialog, openForm } from './form-dialog.ts';
+import { closeForm, formDialog, isFormOpen, openForm } from './form-dialog.ts';
 import type { Identity } from './identity.ts';
 import { administrators, type Accounts } from './lockout.ts';
 import { ROOT } from './permissions.ts';
@@ -117,6 +117,8 @@ export const accessView: View = {
   path: 'access',
   needsUser: true,
   render,
+  // A new token is shown only once.
+  hasUnsaved: () => isFormOpen() || newToken.value !== null,
   watch: (end) => {
     poller.start(end);
     end.addEventListener('abort', () => {

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 
 import { messageOf, requestJson } from '../api.ts';
+import { keepingLogin, requestChange } from '../check-in.ts';
 import { Poller } from '../poller.ts';
 import { ReadCache } from '../read-cache.ts';
 import { askToConfirm, type Confirmation, type Tone } from '../ui/index.ts';
@@ -43,7 +44,7 @@ export const poller = new Poller(async (end) => {
 });
 
 export function post<Answer>(path: string, body: object, options: RequestInit = {}): Promise<Answer> {
-  return requestJson(path, { ...options, method: 'POST', body: JSON.stringify(body) });
+  return requestChange(path, { ...options, method: 'POST', body: JSON.stringify(body) });
 }
 
 export function remove(list: keyof Accounts, name: string, options: RequestInit = {}): Promise<unknown> {
@@ -52,7 +53,7 @@ export function remove(list: keyof Accounts, name: string, options: RequestInit 
     return list === 'users'
       ? post('v3/auth/user/delete', { name }, options)
       : post('v3/auth/role/delete', { role: name }, options);
-  return requestJson(`v1/${list}/${encodeURIComponent(name)}`, { ...options, method: 'DELETE' });
+  return requestChange(`v1/${list}/${encodeURIComponent(name)}`, { ...options, method: 'DELETE' });
 }
 
 /**
@@ -61,7 +62,7 @@ export function remove(list: keyof Accounts, name: string, options: RequestInit 
  */
 export async function change<Result>(make: () => Promise<Result>): Promise<Result> {
   outcome.value = null;
-  return await poller.pause(() => make().finally(() => cache.clear()));
+  return await poller.pause(() => keepingLogin(make).finally(() => cache.clear()));
 }
 
 /** Asks for confirmation, makes the change, and reports the result. */

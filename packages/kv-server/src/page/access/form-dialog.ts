@@ -2,7 +2,7 @@ import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { messageOf } from '../api.ts';
+import { sentenceOf } from '../api.ts';
 import { h, type Child } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
 import { whyUnavailable } from '../poller.ts';
@@ -31,6 +31,10 @@ export function closeForm(): void {
   current.value = null;
 }
 
+export function isFormOpen(): boolean {
+  return current.value !== null;
+}
+
 async function submit(form: Form, text: (name: string) => string): Promise<void> {
   current.value = { form, isBusy: true };
   const isOpen = (): boolean => current.value?.form === form;
@@ -39,9 +43,9 @@ async function submit(form: Form, text: (name: string) => string): Promise<void>
     if (isOpen()) current.value = done === null ? { form } : null;
     if (done !== null) outcome.value = { tone: 'good', text: visible(done) };
   } catch (error) {
-    const message = visible(messageOf(error)).replace(/^./, (first) => first.toUpperCase());
-    if (isOpen()) current.value = { form, error: `${message}.` };
-    else outcome.value = { tone: 'bad', text: `${message}.` };
+    const message = visible(sentenceOf(error));
+    if (isOpen()) current.value = { form, error: message };
+    else outcome.value = { tone: 'bad', text: message };
   }
 }
 
@@ -62,7 +66,8 @@ export function formDialog(): VNode | null {
       h(
         'div',
         { class: 'actions' },
-        button('Cancel', closeForm),
+        // Closing the form does not take back a change that is under way.
+        button(isBusy === true ? 'Close' : 'Cancel', closeForm),
         button(isBusy === true ? 'Working…' : form.action, 'submit', {
           kind: 'primary',
           disabledBecause: whyUnavailable(),

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 
-import { needsLogin, requestJson } from '../api.ts';
+import { requestJson } from '../api.ts';
+import { checkIn } from '../check-in.ts';
 import {
   intervalsOf,
   permissionOf,
@@ -30,16 +31,13 @@ export const EVERY_KEY: Interval = { from: '', to: null };
 export const identity = signal<Identity | null>(null);
 
 /**
- * Reads the user's identity and rights. If a login is needed, shows the login form and resolves with null. Reading a
+ * Reads the user's identity and rights. Resolves with null if a login is needed. Reading a
  * user's roles needs a majority of the nodes.
  */
 export async function refreshIdentity(end?: AbortSignal): Promise<Identity | null> {
   const signal = end ?? null;
-  const { enabled, user } = await requestJson<Pick<Identity, 'enabled' | 'user'>>('v1/access', { signal });
-  if (enabled && user === null) {
-    needsLogin.value = true;
-    return (identity.value = null);
-  }
+  const { enabled, user } = await checkIn();
+  if (enabled && user === null) return (identity.value = null);
   // Only etcd's API tells users their own roles and permissions.
   const ask = <Answer>(what: string, body: object): Promise<Answer> =>
     requestJson(`v3/auth/${what}/get`, { method: 'POST', body: JSON.stringify(body), signal });

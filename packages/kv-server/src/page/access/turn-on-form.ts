@@ -1,4 +1,5 @@
-import { basicAuthorization, logIn, messageOf, requestJson } from '../api.ts';
+import { messageOf, requestJson } from '../api.ts';
+import { basicAuthorization, logIn } from '../credentials.ts';
 import { h } from '../element.ts';
 import { field } from '../ui/index.ts';
 import { post, remove } from './changes.ts';

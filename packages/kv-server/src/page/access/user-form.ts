@@ -2,7 +2,7 @@ import { visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import { logIn, loggedInAs } from '../api.ts';
+import { logIn, loggedInAs } from '../credentials.ts';
 import { h } from '../element.ts';
 import { askToConfirm, field } from '../ui/index.ts';
 import { post, readList } from './changes.ts';

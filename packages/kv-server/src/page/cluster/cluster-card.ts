@@ -5,8 +5,10 @@ import type { VNode } from 'preact';
 import { isOfElection } from '../../health/message-ring.ts';
 import { h } from '../element.ts';
 import type { Sent } from '../message-log.ts';
+import type { Frame } from '../recording.ts';
 import { moment, shown, speed } from '../state.ts';
-import { card, emptyState } from '../ui/index.ts';
+import { card } from '../ui/index.ts';
+import { unseen } from '../unseen.ts';
 import { sentenceOf } from './message-labels.ts';
 import { picture } from './picture.ts';
 
@@ -45,9 +47,10 @@ function measure(element: Element | null): (() => void) | undefined {
  * space.
  */
 export function clusterCard(hint?: string): VNode {
-  const { frame, recording, at } = shown.value;
+  const { recording, at } = shown.value;
+  const frame = shown.value.frame ?? blank(recording.frameAt(at));
   const options = { title: 'Cluster', class: 'cluster-card', hint };
-  if (frame === null) return card(options, emptyState('Connecting to the cluster…'));
+  if (frame === null) return card(options, unseen());
   const faults = recording.faultsAt(at);
   // Leave out messages that were sent while different faults were active. They would otherwise be shown as stopped by
   // cuts that did not exist when they were sent.
@@ -71,6 +74,13 @@ export function clusterCard(hint?: string): VNode {
   );
 }
 
+/** The nodes without their states, for a moment that was not seen. The messages of an election may still be known. */
+function blank(nearest: Frame | null): Frame | null {
+  if (nearest === null) return null;
+  const sample = { at: nearest.at, look: null, silentSince: null, why: '' };
+  return { at: nearest.at, nodes: new Map([...nearest.nodes.keys()].map((node) => [node, sample])) };
+}
+
 /** A legend. The sample of each entry is drawn by the CSS class `sample-KIND`. */
 export function legend(entries: readonly (readonly [kind: string, meaning: string])[]): VNode {
   return h(
@@ -91,10 +101,12 @@ function justSent(): readonly Sent[] {
 }
 
 function messageList(messages: readonly Sent[]): VNode {
+  const none =
+    shown.value.frame === null ? 'No messages are known for this moment.' : 'No messages at this moment.';
   return h(
     'ul',
     { class: 'sent', 'aria-label': 'Messages at this moment' },
-    messages.length === 0 ? h('li', null, 'No messages at this moment.') : null,
+    messages.length === 0 ? h('li', null, none) : null,
     ...messages
       .slice(-MAX_LISTED)
       .map((message) => h('li', { key: `${message.from} ${message.number}` }, visible(sentenceOf(message)))),

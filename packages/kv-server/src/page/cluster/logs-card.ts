@@ -7,7 +7,8 @@ import { ago } from '../format.ts';
 import { isSilent, summaryOf } from '../headline.ts';
 import type { NodeSample } from '../recording.ts';
 import { shown } from '../state.ts';
-import { card, emptyState, termClass } from '../ui/index.ts';
+import { card, termClass } from '../ui/index.ts';
+import { unseen } from '../unseen.ts';
 import { legend } from './cluster-card.ts';
 import { lagOf, stripOf, windowOf, type LogRun, type LogWindow } from './log-strip.ts';
 import { namesOf } from './sides.ts';
@@ -15,7 +16,7 @@ import { namesOf } from './sides.ts';
 /** The ends of the nodes' logs at the moment shown, on one scale. */
 export function logsCard(): VNode {
   const { frame } = shown.value;
-  if (frame === null) return card({ title: 'Logs' }, emptyState('Connecting to the cluster…'));
+  if (frame === null) return card({ title: 'Logs' }, unseen());
   const logs = [...frame.nodes.values()].flatMap(({ look }) => look ?? []);
   const range = windowOf(logs);
   const { leader } = summaryOf(frame);

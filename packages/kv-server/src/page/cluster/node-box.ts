@@ -8,20 +8,23 @@ import type { Frame, NodeSample } from '../recording.ts';
 import { termClass } from '../ui/index.ts';
 import type { NodeSize, PlacedNode } from './layout.ts';
 
-/** The states of a node that does not respond, each with the path of its symbol. */
+const QUESTION_MARK = 'M-5 -4A5 5 0 1 1 2 0.6Q0 1.5 0 3.5M0 8V8.1';
+/** The states of a node that has no current report, each with the path of its symbol. */
 const SYMBOLS: Readonly<Record<string, string>> = {
   killed: 'M-7 -7L7 7M7 -7L-7 7',
   paused: 'M-4 -7V7M4 -7V7',
-  unresponsive: 'M-5 -4A5 5 0 1 1 2 0.6Q0 1.5 0 3.5M0 8V8.1',
+  unresponsive: QUESTION_MARK,
+  unknown: QUESTION_MARK,
 };
 /** The number of digits of a term that fit into a node's shape. */
 const MAX_DIGITS = 3;
 
-/** A node's role or, if the node is down, whether it is killed, paused or unresponsive. */
+/** A node's role or, if it has no current report, whether it is killed, paused, unresponsive or unknown. */
 export function roleOf(frame: Frame, name: string, faults: Faults | null): string {
   if (faults?.killed.includes(name) === true) return 'killed';
   if (faults?.paused.includes(name) === true) return 'paused';
   const sample = frame.nodes.get(name) as NodeSample;
+  if (sample.look === null && sample.silentSince === null) return 'unknown';
   if (sample.look === null || isSilent(sample, frame.at)) return 'unresponsive';
   return sample.look.learners.includes(sample.look.status.node) ? 'learner' : sample.look.status.role;
 }

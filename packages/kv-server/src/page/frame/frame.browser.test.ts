@@ -110,10 +110,16 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     const [download] = await Promise.all([page.waitForEvent('download'), live.press('Save recording')]);
     await choose(Buffer.from('nonsense'));
     await page.getByRole('alert').getByText('a.jsonl cannot be shown').waitFor();
-    await choose(await readFile(await download.path()));
+    const begin = timeline().locator('.time-caption span').first();
+    const recordedSince = await begin.textContent();
+    await choose(Buffer.concat([await readFile(await download.path()), Buffer.from('{"kind":"ti')]));
     await timeline().getByText('You are viewing a recording').waitFor();
+    await page.getByText('The last line of a.jsonl is cut off').waitFor();
+    await live.press('Dismiss');
     await live.press('Close file');
     await allUp();
+    // The live recording has gone on meanwhile.
+    expect(await begin.textContent()).toBe(recordedSince);
   });
 
   it('has views that fit on a phone and have no serious accessibility violations according to axe', async () => {
@@ -195,6 +201,8 @@ describeLivePage('the frame of the live page', { nodes: 3, clusterId: 'harbour' 
     const { page } = live;
     await post('/v1/users', { name: 'ada', password: PASSWORD, roles: ['root'] });
     const { token = '' } = await post('/v1/tokens', { user: 'ada' });
+    // An open page would load itself again.
+    await page.goto('about:blank');
     await post('/v1/access', { enabled: true });
     await live.open(`#/keys?key=${encodeURIComponent(KEY)}`);
     await page.getByLabel('User').fill('ada');

@@ -6,19 +6,18 @@ import { h } from '../element.ts';
 import { headlineOf } from '../headline.ts';
 import { healthOf } from '../overview/health.ts';
 import { hrefOf } from '../router.ts';
-import { isFile, moment, shown } from '../state.ts';
+import { isFile, lostForMs, moment, shown } from '../state.ts';
 import { badge } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import { account } from './login.ts';
-import { lostForMs } from './notices.ts';
 import { open } from './palette.ts';
 
 const SEARCH_PATH = 'M7 2a5 5 0 1 0 0 10A5 5 0 0 0 7 2m3.6 8.6L14 14';
 
 export const clusterName: ReadonlySignal<string | null> = computed(
   () =>
-    [...(shown.value.frame?.nodes.values() ?? [])].find(({ look }) => look !== null)?.look?.status.cluster ??
-    null,
+    [...(shown.value.recording.latest?.nodes.values() ?? [])].find(({ look }) => look !== null)?.look?.status
+      .cluster ?? null,
 );
 
 /** The page's header, with the product name, the cluster's name and health, the user, and the links to the views. */
@@ -47,7 +46,7 @@ export function header(views: readonly View[], current: View, addition: VNode | 
       h(
         'p',
         { class: 'headline', 'aria-live': moment.value === null ? 'polite' : 'off' },
-        frame === null || lostForMs() !== null ? '' : headlineOf(frame),
+        frame === null ? '' : headlineOf(frame),
       ),
       h('div', { class: 'masthead-end' }, ...account(current), commandsButton()),
     ),
@@ -63,10 +62,12 @@ export function header(views: readonly View[], current: View, addition: VNode | 
 /** The badge for the cluster's health. If the feed is lost, the badge says so instead of showing a stale "healthy". */
 function health(): VNode {
   const { frame } = shown.value;
-  if (lostForMs() !== null) return badge('bad', 'Not connected');
-  if (frame === null) return badge('neutral', 'Connecting');
+  if (isFile.value || moment.value !== null)
+    return badge('neutral', `Past: ${frame === null ? 'Unknown' : healthOf(frame).label}`);
+  if (frame === null)
+    return lostForMs.value === null ? badge('neutral', 'Connecting') : badge('bad', 'Not connected');
   const { tone, label } = healthOf(frame);
-  return isFile.value || moment.value !== null ? badge('neutral', `Past: ${label}`) : badge(tone, label);
+  return badge(tone, label);
 }
 
 function link({ name, path }: View, isCurrent: boolean): VNode {

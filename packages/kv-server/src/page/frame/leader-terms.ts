@@ -1,7 +1,7 @@
 import { summaryOf } from '../headline.ts';
 import type { Frame } from '../recording.ts';
 
-/** A stretch of time with one leader, or with none. */
+/** A stretch of time with one leader, or with none. Time that was not seen belongs to no stretch. */
 export interface LeaderTerm {
   readonly begin: number;
   end: number;
@@ -17,7 +17,7 @@ export function leaderTerms(frames: readonly Frame[]): readonly LeaderTerm[] {
   for (const frame of frames) {
     const { leader, term } = known.get(frame) ?? summaryOf(frame);
     known.set(frame, { leader, term });
-    const last = found.at(-1);
+    const last = frame.isAfterGap === true ? undefined : found.at(-1);
     if (last !== undefined) last.end = frame.at;
     // Failed elections raise the term, but together they count as a single period without a leader.
     if (last?.leader !== leader || (leader !== null && last.term !== term))

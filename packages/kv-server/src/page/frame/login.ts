@@ -1,56 +1,53 @@
 import { clip, visible } from '@seaworthy/porcupine/page';
-import { batch, effect, signal } from '@preact/signals';
+import { batch, effect, signal, untracked } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { messageOf, requestJson } from '../api.ts';
+import { checkIn, isAnonymous } from '../check-in.ts';
 import {
+  access,
   basicAuthorization,
+  endLogin,
   loggedInAs,
   logInWith,
-  logOut,
-  messageOf,
-  needsLogin,
-  requestJson,
-} from '../api.ts';
+  takeWhyEnded,
+  type Access,
+} from '../credentials.ts';
 import { h } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
-import { view } from '../router.ts';
-import { button, card, dialog, field, notice } from '../ui/index.ts';
+import { poll } from '../poll.ts';
+import { button, card, dialog, emptyState, field, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import type { Command } from './commands.ts';
 
-/** The answer to `GET /v1/access`. A node answers from its own copy of the state, so the request needs no majority. */
-interface Access {
-  readonly enabled: boolean;
-  readonly user: string | null;
-}
+const CHECK_MS = 1_000;
 
-/** Null before the first answer. */
-const access = signal<Access | null>(null);
+/** Whether the first request for the user's identity has been answered or has failed. */
+const hasAsked = signal(false);
+const whyEnded = signal<string | null>(null);
 const isDialogOpen = signal(false);
 const usesToken = signal(false);
 const isChecking = signal(false);
 const refusal = signal<string | null>(null);
 
 /**
- * Asks the server who the user is. The request is repeated whenever a view is entered, after a login, and when the
- * server refuses a request.
+ * Asks the server who the user is whenever a view is entered. During a login, and in a view that needs one, the request
+ * is repeated, so that the page notices the end of the login even if it sends nothing else.
  */
-export function followAccess(): void {
+export function followAccess(current: () => View): void {
+  whyEnded.value = takeWhyEnded();
   effect(() => {
-    void [view.value, loggedInAs.value, needsLogin.value];
-    let isLatest = true;
-    void requestJson<Access>('v1/access')
+    const isRepeated = current().needsUser === true || (access.value?.user ?? null) !== null;
+    const end = new AbortController();
+    const round = async (): Promise<number | null> => {
       // If this request fails, show the view anyway. The view reports its own errors.
-      .catch(() => access.value ?? { enabled: false, user: null })
-      .then((answer) => {
-        if (isLatest) access.value = answer;
-      });
-    return () => (isLatest = false);
+      await checkIn().catch(() => undefined);
+      hasAsked.value = true;
+      return isRepeated ? CHECK_MS : null;
+    };
+    untracked(() => void poll(round, end.signal));
+    return () => end.abort();
   });
-}
-
-function isAnonymous(): boolean {
-  return access.value?.enabled === true && access.value.user === null;
 }
 
 /**
@@ -58,9 +55,8 @@ function isAnonymous(): boolean {
  * is bound to fail.
  */
 export function admissionTo({ needsUser }: View): 'granted' | 'login' | 'unknown' {
-  if (needsLogin.value) return 'login';
   if (needsUser !== true) return 'granted';
-  if (access.value === null) return 'unknown';
+  if (!hasAsked.value) return 'unknown';
   return isAnonymous() ? 'login' : 'granted';
 }
 
@@ -87,8 +83,8 @@ async function submit(given: (name: string) => string): Promise<void> {
     }
     batch(() => {
       isDialogOpen.value = false;
-      access.value = { enabled, user };
-      if (user === null) needsLogin.value = false;
+      whyEnded.value = null;
+      if (user === null) access.value = { enabled, user };
       else logInWith(authorization, user);
     });
   } catch (error) {
@@ -138,11 +134,23 @@ function form(): VNode {
 
 /** The login form, which replaces a view that needs a login. */
 export function loginCard(): VNode {
-  const why =
-    loggedInAs.value === null
-      ? 'Access control is on. The page keeps your credentials only until you reload it.'
-      : 'The server no longer accepts your credentials.';
+  const why = 'Access control is on. The page keeps your credentials only until you reload it.';
   return card({ title: 'Login required', class: 'stack login' }, h('p', { class: 'hint' }, why), form());
+}
+
+/** Says why the page has loaded itself again. */
+export function loginNotice(): VNode | null {
+  const dismiss = button('Dismiss', () => (whyEnded.value = null));
+  return whyEnded.value === null ? null : notice('warn', whyEnded.value, dismiss);
+}
+
+/** All that the page shows between the end of a login and the reload. */
+export function loggedOutPage(): VNode {
+  return h('main', null, emptyState('You are logged out', 'The page loads again once the server answers.'));
+}
+
+function logOut(): void {
+  endLogin(null);
 }
 
 export function loginDialog(): VNode | null {

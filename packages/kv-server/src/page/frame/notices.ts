@@ -3,31 +3,22 @@ import type { VNode } from 'preact';
 
 import { h } from '../element.ts';
 import { ago } from '../format.ts';
-import { close, isFile, lostSince, shown } from '../state.ts';
+import { close, isFile, lostForMs, shown } from '../state.ts';
 import { button, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
-import { fileError } from './choose-recording.ts';
-
-/** An interruption of the feed is reported only after this long, because the server may merely be slow. */
-const LOST_MS = 2_000;
-
-/** How long the feed has been interrupted, or null if there is no interruption to report. */
-export function lostForMs(): number | null {
-  const lostMs = lostSince.value === null ? 0 : Date.now() - lostSince.value;
-  return lostMs > LOST_MS ? lostMs : null;
-}
+import { fileProblem } from './choose-recording.ts';
 
 /** The notices that are shown in every view. */
 export function notices(current: View): readonly (VNode | null)[] {
-  const lostMs = lostForMs();
+  const lostMs = isFile.value && current.hasTimeline === true ? null : lostForMs.value;
   return [
     lostMs === null ? null : lost(lostMs),
-    fileError.value === null
+    fileProblem.value === null
       ? null
       : notice(
-          'bad',
-          visible(fileError.value),
-          button('Dismiss', () => (fileError.value = null)),
+          fileProblem.value.tone,
+          visible(fileProblem.value.text),
+          button('Dismiss', () => (fileProblem.value = null)),
         ),
     isFile.value && current.hasTimeline !== true
       ? notice(
@@ -41,12 +32,12 @@ export function notices(current: View): readonly (VNode | null)[] {
 
 /** Warns that the feed is interrupted, so that stale data is not mistaken for current data. */
 function lost(lostMs: number): VNode {
-  const others = [...(shown.value.frame?.nodes.values() ?? [])].flatMap(
+  const others = [...((isFile.value ? null : shown.value.recording.latest)?.nodes.values() ?? [])].flatMap(
     ({ look }) => look?.status.leaderUrl ?? [],
   );
   return notice(
     'bad',
-    `This server has not answered for ${ago(lostMs)}. The page is out of date, and retries every second. `,
+    `This server has not answered for ${ago(lostMs)}. The state of the cluster is unknown until it does. `,
     ...[...new Set(others)]
       .filter((url) => url !== location.origin)
       .map((url) => h('a', { href: `${url}${location.hash}` }, `Open ${visible(url)}`)),

@@ -3,7 +3,7 @@ import { computed, effect, untracked } from '@preact/signals';
 import { render, type VNode } from 'preact';
 
 import { accessView } from '../access/access-view.ts';
-import { loggedInAs, needsLogin } from '../api.ts';
+import { guardHistoryEntry, hasLoginEnded, loggedInAs } from '../credentials.ts';
 import { h } from '../element.ts';
 import { keysView } from '../keys/keys-view.ts';
 import { focusSearch } from '../keys/search-field.ts';
@@ -16,7 +16,15 @@ import { cancelConfirmation, confirmationDialog } from '../ui/confirmation.ts';
 import type { View } from '../view.ts';
 import { commandOf, commandsFor, type Command } from './commands.ts';
 import { clusterName, header } from './header.ts';
-import { admissionTo, followAccess, loginCard, loginCommands, loginDialog } from './login.ts';
+import {
+  admissionTo,
+  followAccess,
+  loggedOutPage,
+  loginCard,
+  loginCommands,
+  loginDialog,
+  loginNotice,
+} from './login.ts';
 import { notices } from './notices.ts';
 import { open, palette } from './palette.ts';
 import { timeline } from './timeline.ts';
@@ -39,7 +47,6 @@ function titleOf({ name, subject }: View): string {
 /** Resets the state that belonged to the previous view. */
 function enter({ hasTimeline }: View): void {
   window.scrollTo(0, 0);
-  needsLogin.value = false;
   if (hasTimeline !== true && !isFile.value) moment.value = null;
 }
 
@@ -78,8 +85,14 @@ export function startPage(
   void follow();
   const views = [overviewView, keysView, leasesView, membersView, accessView, ...viewsOf(more)] as const;
   startRouter(views);
-  followAccess();
   const current = (): View => views.find(({ name }) => name === view.value) ?? overviewView;
+  followAccess(current);
+  loggedInAs.subscribe(guardHistoryEntry);
+  window.addEventListener('beforeunload', (event) => {
+    // Nothing may delay the end of a login.
+    if (!hasLoginEnded.value && views.some(({ hasUnsaved }) => hasUnsaved?.() === true))
+      event.preventDefault();
+  });
   const commands = (): readonly Command[] => [
     ...commandsFor(views, current()),
     { name: 'Search keys', key: '/', act: focusSearch },
@@ -103,6 +116,7 @@ export function startPage(
         'main',
         null,
         h('h1', { class: 'visually-hidden' }, current().name),
+        loginNotice(),
         ...notices(current()),
         content(),
       ),
@@ -122,12 +136,12 @@ export function startPage(
     if (isOpen && current().hasTimeline !== true) navigate(overviewView.path);
   });
   const root = document.body.appendChild(document.createElement('div'));
-  effect(() => render(page(), root));
-  effect(() => void (document.title = titleOf(current())));
+  effect(() => render(hasLoginEnded.value ? loggedOutPage() : page(), root));
+  effect(() => void (document.title = hasLoginEnded.value ? 'Seaworthy' : titleOf(current())));
   effect(() => {
     const { watch } = current();
     void loggedInAs.value;
-    if (admission.value !== 'granted') return undefined;
+    if (admission.value !== 'granted' || hasLoginEnded.value) return undefined;
     const watching = new AbortController();
     untracked(() => watch?.(watching.signal));
     return () => watching.abort();

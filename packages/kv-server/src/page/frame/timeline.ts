@@ -72,37 +72,44 @@ function toggle(): VNode {
 }
 
 function caption(): VNode {
-  const { recording, frame, at } = shown.value;
+  const { recording, at, present } = shown.value;
   const time = timeOfDay(at, speed.value < 1);
   const [sentence, end] = isFile.value
     ? [`You are viewing a recording of ${new Date(at).toLocaleDateString()}`, time]
     : moment.value !== null
-      ? [`You are viewing the cluster as it was ${ago(recording.to - at)} ago`, time]
+      ? [`You are viewing the cluster as it was ${ago(present - at)} ago`, time]
       : ['Who led when, with a mark for each event. Drag to go back in time.', 'now'];
   return h(
     'div',
     { class: 'time-caption' },
-    h('span', null, frame === null ? '' : timeOfDay(recording.from)),
+    h('span', null, recording.latest === null ? '' : timeOfDay(Math.min(at, recording.from))),
     h('span', { class: 'time-sentence wide-only' }, sentence),
     h('b', null, end),
   );
 }
 
 function track(): VNode {
-  const { recording, at } = shown.value;
-  const { from, to, frames, formatted } = recording;
+  const { recording, at, present: to } = shown.value;
+  const { frames, formatted } = recording;
+  // An event may be older than the recording, and a click on it shows that moment.
+  const from = Math.min(at, recording.from);
   const percent = (milliseconds: number): string =>
     `${((100 * milliseconds) / Math.max(1, to - from)).toFixed(2)}%`;
-  const stretches = leaderTerms(frames).map(({ begin, end, leader, term }) =>
+  const stretch = (begin: number, end: number, kind: string, text: string): VNode =>
     h(
       'div',
-      {
-        class: `time-term ${leader === null ? 'no-leader' : termClass(term)}`,
-        style: { left: percent(begin - from), width: percent(end - begin) },
-      },
-      h('span', null, leader === null ? 'no leader' : `${leader}, term ${term}`),
-    ),
-  );
+      { class: `time-term ${kind}`, style: { left: percent(begin - from), width: percent(end - begin) } },
+      h('span', null, text),
+    );
+  const unseen = (begin: number, end: number): VNode | null =>
+    begin < end ? stretch(begin, end, 'unseen', 'unknown') : null;
+  const terms = leaderTerms(frames);
+  const stretches = terms.flatMap(({ begin, end, leader, term }, position) => [
+    unseen(terms[position - 1]?.end ?? from, begin),
+    leader === null
+      ? stretch(begin, end, 'no-leader', 'no leader')
+      : stretch(begin, end, termClass(term), `${leader}, term ${term}`),
+  ]);
   const marks = formatted
     .filter((each) => each.at >= from && each.at <= to)
     .slice(-MAX_MARKS)
@@ -115,7 +122,13 @@ function track(): VNode {
   return h(
     'div',
     { class: 'time-slider' },
-    h('div', { class: 'time-terms', 'aria-hidden': 'true' }, ...stretches, ...marks),
+    h(
+      'div',
+      { class: 'time-terms', 'aria-hidden': 'true' },
+      ...stretches,
+      unseen(recording.to, to),
+      ...marks,
+    ),
     h('input', {
       type: 'range',
       min: 0,

@@ -2,13 +2,13 @@ import { clip, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { sentenceOf } from '../api.ts';
 import { h } from '../element.ts';
 import { askToConfirm, notice } from '../ui/index.ts';
 import type { Bytes } from './bytes.ts';
 import { keyText } from './escapes.ts';
 import { keysRoute } from './keys-route.ts';
 import { nameText } from './marked-text.ts';
-import { failureOf } from './poll-keys.ts';
 
 /** Whether an action on the open key is under way. */
 export const isBusy = signal(false);
@@ -24,7 +24,7 @@ export function attempt(action: () => Promise<void> | void): void {
   const report = (error: unknown): void => {
     // If the user has opened another key meanwhile, name the key that the failure is about.
     const subject = key === null ? 'New key' : clip(keyText(key));
-    mistake.value = (keysRoute.value.key === key ? '' : `${subject}: `) + failureOf(error).message;
+    mistake.value = (keysRoute.value.key === key ? '' : `${subject}: `) + sentenceOf(error);
   };
   void (async () => await action())()
     .catch(report)

@@ -2,18 +2,20 @@ import { count } from '@seaworthy/porcupine/page';
 import { batch, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { ApiError } from '../api.ts';
 import { h } from '../element.ts';
 import { refresh } from '../poll.ts';
-import { button, card, field, notice } from '../ui/index.ts';
+import { askToConfirm, button, card, field, notice } from '../ui/index.ts';
 import { attempt, isBusy, mistake, mistakeNotice } from './attempt.ts';
+import type { Bytes } from './bytes.ts';
 import { converted, draftOf, valueOf, type Draft, type Notation } from './draft.ts';
-import { setEdit, type Edit } from './editor-state.ts';
+import { edits, setEdit, type Edit } from './editor-state.ts';
 import { keyText, readKeyText } from './escapes.ts';
 import { showNewest, type OpenKey } from './key-state.ts';
 import { FIRST_PAGE, folderOf, goTo, keysRoute, NO_KEY } from './keys-route.ts';
 import { whyNoWrites } from './rights.ts';
 import { VERBATIM } from './search-field.ts';
-import { replace } from './store.ts';
+import { replace, type Item } from './store.ts';
 import { comparison } from './value-text.ts';
 
 const NOTATIONS: Readonly<Record<Notation, string>> = {
@@ -31,6 +33,16 @@ const newKey = signal<{ readonly key: string | null; readonly draft: Draft }>({
 
 function clearNewKey(): void {
   newKey.value = { key: null, draft: draftOf('') };
+}
+
+/** Whether the user has typed something that is not saved. */
+export function hasDrafts(): boolean {
+  const isChanged = ({ base, draft }: Edit): boolean => {
+    const before = draftOf(base.value);
+    return draft.text !== before.text || draft.notation !== before.notation;
+  };
+  const { key, draft } = newKey.value;
+  return key !== null || draft.text !== '' || [...edits.value.values()].some(isChanged);
 }
 
 function focusFirstField(form: HTMLElement | null): void {
@@ -74,13 +86,31 @@ function buttons(action: string, draft: Draft, change: (draft: Draft) => void, c
     'div',
     { class: 'bar' },
     button(isBusy.value ? 'Saving…' : action, 'submit', { kind: 'primary', disabledBecause: whyNoWrites() }),
-    button('Cancel', onCancel),
+    button('Cancel', onCancel, { disabledBecause: isBusy.value ? 'The save is under way' : null }),
     h(
       'select',
       { class: 'bar-end', 'aria-label': 'Notation', value: draft.notation, onChange },
       ...Object.entries(NOTATIONS).map(([value, name]) => h('option', { value }, name)),
     ),
   );
+}
+
+/**
+ * Creates a deleted key again, with the lease that it had. If that lease has ended, the user decides. Resolves as
+ * {@link replace} does, or with `declined`.
+ */
+async function createAgain({ key, lease }: Item, value: Bytes): Promise<number | null | 'declined'> {
+  try {
+    return await replace(key, value, null, lease);
+  } catch (error) {
+    if (!(error instanceof ApiError && error.code === 'lease_not_found')) throw error;
+  }
+  const isAgreed = await askToConfirm({
+    title: 'Create the key without a lease?',
+    text: `Its lease ${lease} has ended. Without a lease, the key stays until it is deleted.`,
+    action: 'Create without a lease',
+  });
+  return isAgreed ? await replace(key, value, null) : 'declined';
 }
 
 /** The form that changes a value. Saving succeeds only if the key is still at the version that the user has seen. */
@@ -95,7 +125,10 @@ export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
   const save = async (): Promise<void> => {
     const value = valueOf(draft);
     const isSame = !isRebased && value === base.value;
-    if (!isSame && (await replace(key, value, newest)) === null) {
+    const saved =
+      isSame || (await (newest === null ? createAgain(base, value) : replace(key, value, newest)));
+    if (saved === 'declined') return;
+    if (saved === null) {
       refresh();
       throw new Error(
         'Another client has changed this key. Your text is kept; review the newest version before you save again.',
@@ -116,7 +149,11 @@ export function editor({ key, newest }: OpenKey, { base, draft }: Edit): VNode {
     !isRebased
       ? null
       : newest === null
-        ? notice('warn', 'The key was deleted while you edited it.')
+        ? notice(
+            'warn',
+            'The key was deleted while you edited it.',
+            base.lease === 0 ? null : ` It had lease ${base.lease}, and gets it again unless that has ended.`,
+          )
         : h(
             'div',
             { class: 'stack' },

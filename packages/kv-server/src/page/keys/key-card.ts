@@ -50,7 +50,7 @@ export function keyCard(key: Bytes): VNode {
     { key, class: 'card key-card', 'aria-label': 'Selected key', tabIndex: -1, ref: reveal },
     h('a', { class: 'back-to-list', href: hrefWith(NO_KEY) }, '‹ Back to the list'),
     h('h2', null, nameText(key, 400)),
-    failure === null ? null : notice('bad', visible(failure.message)),
+    failure === null ? null : notice('bad', `The key cannot be read: ${visible(failure.message)}`),
     ...(!may('read', key)
       ? [emptyState('You may not read this key', 'None of your roles allows it.')]
       : open === null

@@ -6,7 +6,7 @@ import { h } from '../element.ts';
 import { emptyState, notice } from '../ui/index.ts';
 import type { View } from '../view.ts';
 import { mistake } from './attempt.ts';
-import { newKeyCard } from './editor.ts';
+import { hasDrafts, newKeyCard } from './editor.ts';
 import { keyText } from './escapes.ts';
 import { keyCard } from './key-card.ts';
 import { followKey, readPast } from './key-state.ts';
@@ -32,7 +32,15 @@ const detail = computed((): VNode => {
   );
 });
 
-export const keysView: View = { name: 'Keys', path: 'keys', needsUser: true, render, watch, subject };
+export const keysView: View = {
+  name: 'Keys',
+  path: 'keys',
+  needsUser: true,
+  render,
+  watch,
+  subject,
+  hasUnsaved: hasDrafts,
+};
 
 function render(): VNode {
   const { key, isNew } = keysRoute.value;

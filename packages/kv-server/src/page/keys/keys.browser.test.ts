@@ -186,6 +186,58 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await Promise.all([link('220').waitFor(), value().getByText('changed').waitFor(), see('121 keys')]);
   });
 
+  it('says that a change may still take effect if it was sent but not answered, and warns before a draft is lost', async () => {
+    live.browser.allow(/ERR_FAILED/);
+    await go('key=shop/100');
+    await live.press('Edit');
+    await live.page.getByLabel('New value').fill('draft');
+    await live.page.route('**/v1/txn', (route) => route.abort(), { times: 1 });
+    await live.press('Save');
+    await see('may still take effect');
+    const isAsked = (): Promise<boolean> =>
+      live.page.evaluate(() => !window.dispatchEvent(new Event('beforeunload', { cancelable: true })));
+    expect(await isAsked()).toBe(true);
+    await live.press('Cancel');
+    expect(await isAsked()).toBe(false);
+  });
+
+  it('creates a deleted key again with its lease, and asks if the lease has ended', async () => {
+    live.browser.allow(/status of 404/);
+    const { lease } = await post<{ lease: number }>('/v1/leases', { ttlMs: 600_000 });
+    await transact(put('leased', 'a', lease));
+    await go('key=leased');
+    const createAgainAfter = async (deletion: object): Promise<void> => {
+      await live.press('Edit');
+      await transact(deletion);
+      await live.press('Show the newest');
+      await live.press('Create again');
+    };
+    await createAgainAfter({ delete: btoa('leased') });
+    await value().waitFor();
+    expect(await stored('leased')).toEqual({ value: 'a', lease });
+    await createAgainAfter({ revoke: lease });
+    await see(`Its lease ${lease} has ended`);
+    expect(await stored('leased')).toBeNull();
+    await live.press('Create without a lease');
+    await value().waitFor();
+    expect(await stored('leased')).toEqual({ value: 'a', lease: undefined });
+  });
+
+  it('deletes a prefix, but no key that the confirmation did not count', async () => {
+    await transact(...['old/1', 'old/deep/2', 'old0'].map((key) => put(key, '')));
+    await go('prefix=old/');
+    await live.press('Delete prefix…');
+    await see('Delete 2 keys?');
+    await transact(put('old/3', ''));
+    await live.press('Delete 2 keys');
+    await see('Another client has added keys');
+    await live.press('Delete prefix…');
+    await live.press('Delete 3 keys');
+    await see('Deleted 3 keys');
+    expect([await stored('old/deep/2'), await stored('old0')]).toEqual([null, { value: '' }]);
+    await live.press('Dismiss');
+  });
+
   it('brings a tapped key into view on a phone', async () => {
     await live.page.setViewportSize({ width: 390, height: 844 });
     await go('prefix=shop/');
@@ -204,6 +256,8 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await post('/v1/roles', { name: 'shop', permissions: [{ prefix: 'shop/', access: 'read' }] });
     await post('/v1/users', { name: 'root', password: 'correct horse', roles: ['root'] });
     await post('/v1/users', { name: 'ada', password: 'correct horse', roles: ['shop'] });
+    // An open page would load itself again.
+    await live.page.goto('about:blank');
     await post('/v1/access', { enabled: true });
     await live.open('#/keys');
     await live.page.getByLabel('User', { exact: true }).fill('ada');

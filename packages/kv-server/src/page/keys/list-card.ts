@@ -9,6 +9,7 @@ import { hrefOf } from '../router.ts';
 import { button, card, emptyState, notice, table } from '../ui/index.ts';
 import type { Bytes } from './bytes.ts';
 import type { KeyCount } from './counts.ts';
+import { deletePrefixButton, deletionNotice } from './delete-prefix.ts';
 import { FIRST_PAGE, folderOf, goTo, hrefWith, keysRoute, NO_KEY, type KeysRoute } from './keys-route.ts';
 import { counts, listFailure, listPage, totalOf, type ListPage } from './list-state.ts';
 import { rangeOf, type Row } from './listing.ts';
@@ -42,7 +43,8 @@ function newKeyButton(text: string, kind?: 'primary'): VNode {
 
 export function listCard(): VNode {
   const { isFlat, prefix } = keysRoute.value;
-  const [page, failure] = [listPage.value, listFailure.value];
+  const page = listPage.value?.request.prefix === prefix ? listPage.value : null;
+  const failure = listFailure.value;
   const layout = (text: string, wanted: boolean): VNode =>
     button(text, () => goTo({ isFlat: wanted, ...FIRST_PAGE }), { isPressed: isFlat === wanted });
   const isDenied = failure?.code === 'permission_denied';
@@ -51,7 +53,10 @@ export function listCard(): VNode {
       title: 'Keys',
       class: 'keys-list',
       hint: page === null ? '' : countText(totalOf(page)),
-      actions: [newKeyButton('New key')],
+      actions: [
+        prefix === '' || !page?.rows.length ? null : deletePrefixButton(prefix),
+        newKeyButton('New key'),
+      ],
     },
     h(
       'div',
@@ -65,6 +70,7 @@ export function listCard(): VNode {
       ),
     ),
     breadcrumbs(folderOf(prefix)),
+    deletionNotice(),
     failure === null || isDenied
       ? null
       : notice(

@@ -16,7 +16,7 @@ export interface ListPage extends Listing {
   readonly sizes: ReadonlyMap<Bytes, number>;
 }
 
-/** The most recently read page. It stays until the next page has arrived, so that the list does not flicker. */
+/** The most recently read page. It stays until the next page has arrived, so it may be of another prefix. */
 export const listPage = signal<ListPage | null>(null);
 export const listFailure = signal<Failure | null>(null);
 export const counts: Counts = new Counts();

@@ -26,7 +26,7 @@ export interface Failure {
 
 export function failureOf(error: unknown): Failure {
   if (error instanceof ApiError) return { code: error.code, message: error.message };
-  return { code: '', message: error instanceof TypeError ? 'The server does not answer.' : messageOf(error) };
+  return { code: '', message: messageOf(error) };
 }
 
 export interface KeyReads<Probe> {

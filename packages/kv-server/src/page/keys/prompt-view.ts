@@ -2,6 +2,7 @@ import { count, visible } from '@seaworthy/porcupine/page';
 import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import { sentenceOf } from '../api.ts';
 import { h, type Child } from '../element.ts';
 import { fieldsOf } from '../fields.ts';
 import { size } from '../format.ts';
@@ -10,7 +11,7 @@ import { askToDelete } from './attempt.ts';
 import { headOf, type Bytes } from './bytes.ts';
 import { rangeOf } from './listing.ts';
 import { markedText, nameText } from './marked-text.ts';
-import { failureOf, isStale } from './poll-keys.ts';
+import { isStale } from './poll-keys.ts';
 import { COMMANDS, isCommand, readLine, typed } from './prompt-line.ts';
 import { within } from './readable.ts';
 import { allowed, may, whyNoWrites } from './rights.ts';
@@ -81,7 +82,8 @@ async function get(key: Bytes, revision: string): Promise<readonly Child[]> {
  * lease.
  */
 async function put(key: Bytes, value: Bytes): Promise<string> {
-  const before = may('read', key) ? await reader().key(key, { keysOnly: true }) : null;
+  if (!may('read', key)) return `${report(await write('put', key, value))} The key has no lease now.`;
+  const before = await reader().key(key, { keysOnly: true });
   if (before === null || before.lease === 0) return report(await write('put', key, value));
   const revision = await replace(key, value, before);
   if (revision === null) return 'Another client has just changed this key. Nothing was written.';
@@ -124,7 +126,7 @@ export function promptView(): VNode {
     const line = fieldsOf(event)('line');
     (event.currentTarget as HTMLFormElement).reset();
     void run(line)
-      .catch((error: unknown) => [visible(failureOf(error).message)])
+      .catch((error: unknown) => [visible(sentenceOf(error))])
       .then((answer) => {
         transcript.value = [
           ...transcript.value,

@@ -2,12 +2,17 @@ import { computed, effect, signal, untracked, type ReadonlySignal } from '@preac
 
 import { EVERY_KEY, identity, refreshIdentity } from '../access/identity.ts';
 import { covers, intervalOfKey, type Interval, type Right } from '../access/permissions.ts';
-import { loggedInAs } from '../api.ts';
+import { loggedInAs } from '../credentials.ts';
+import { outage } from '../poller.ts';
+import { shown } from '../state.ts';
 import type { Bytes } from './bytes.ts';
 import { isStale } from './poll-keys.ts';
 
 /** How long the first read waits for the user's rights. */
 const RIGHTS_MS = 3_000;
+
+/** A page that has never had the feed, as behind some proxies, can still write. */
+const isServerLost = computed(() => outage.value === 'lost' && shown.value.recording.latest !== null);
 
 /**
  * Reads the user's rights now, and again after a refusal or when a lost majority returns. The returned signal changes
@@ -47,6 +52,7 @@ export function may(right: Right, key: Bytes): boolean {
 
 /** Why `key` cannot be written now, or null if it can. Without `key`, checks whether any key at all can be written. */
 export function whyNoWrites(key?: Bytes): string | null {
+  if (isServerLost.value) return 'The server does not answer';
   if (isStale.value) return 'Writing needs a majority of the nodes';
   if (key === undefined) return allowed('write').length > 0 ? null : 'Your roles do not let you write keys';
   return may('write', key) ? null : 'Your roles do not let you write this key';

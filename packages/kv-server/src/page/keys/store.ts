@@ -1,4 +1,5 @@
 import { ApiError, requestJson } from '../api.ts';
+import { requestChange } from '../check-in.ts';
 import { encode, percentEncoded, type Bytes } from './bytes.ts';
 
 /** A version of a key. */
@@ -70,9 +71,16 @@ function keysOf({ from, to }: Range): unknown {
   return { from: btoa(from), to: btoa(to) };
 }
 
-async function transact(plan: object, signal: AbortSignal | null = null): Promise<Answer> {
-  const body = JSON.stringify({ encoding: 'base64', keyEncoding: 'base64', ...plan });
-  return await requestJson<Answer>('v1/txn', { method: 'POST', body, signal });
+function requestOf(plan: object): RequestInit {
+  return { method: 'POST', body: JSON.stringify({ encoding: 'base64', keyEncoding: 'base64', ...plan }) };
+}
+
+function read(plan: object, signal: AbortSignal | null): Promise<Answer> {
+  return requestJson('v1/txn', { ...requestOf(plan), signal });
+}
+
+function transact(plan: object): Promise<Answer> {
+  return requestChange('v1/txn', requestOf(plan));
 }
 
 /**
@@ -125,7 +133,7 @@ export class Reader {
     const query = queryOf(range);
     if (query.length <= MAX_QUERY_LENGTH)
       return (await this.#get<{ readonly count: number }>(`${query}&count=true`)).count;
-    const { results } = await transact({ then: [{ get: keysOf(range), want: 'count' }] }, this.#signal);
+    const { results } = await read({ then: [{ get: keysOf(range), want: 'count' }] }, this.#signal);
     return results[0]?.more === false ? (results[0].count ?? null) : null;
   }
 
@@ -139,7 +147,7 @@ export class Reader {
     if (this.isLocal) throw new Error('A key of this length can be read only with a majority.');
     this.requests++;
     const plan = { then: [{ get, ...options, want: keysOnly ? 'keys' : 'values' }] };
-    const { revision, results } = await transact(plan, this.#signal);
+    const { revision, results } = await read(plan, this.#signal);
     return { revision, items: (results[0]?.items ?? []).map(itemOf), hasMore: results[0]?.more ?? false };
   }
 }
@@ -152,10 +160,14 @@ function unchanged(key: Bytes, base: Item | null): unknown {
   return { of: btoa(key), ...(base === null ? { exists: false } : { modRevision: base.modRevision }) };
 }
 
-/** Replaces `base` and keeps its lease. Resolves with the revision, or with null if the key has changed. */
-export async function replace(key: Bytes, value: Bytes, base: Item | null): Promise<number | null> {
-  const lease = base === null || base.lease === 0 ? {} : { lease: base.lease };
-  const then = [{ put: btoa(key), value: btoa(value), ...lease }];
+/** Replaces `base`, by default with the same lease. Resolves with the revision, or with null if the key has changed. */
+export async function replace(
+  key: Bytes,
+  value: Bytes,
+  base: Item | null,
+  lease: number = base?.lease ?? 0,
+): Promise<number | null> {
+  const then = [{ put: btoa(key), value: btoa(value), ...(lease === 0 ? {} : { lease }) }];
   const { succeeded, revision } = await transact({ if: [unchanged(key, base)], then });
   return succeeded ? revision : null;
 }
@@ -163,6 +175,14 @@ export async function replace(key: Bytes, value: Bytes, base: Item | null): Prom
 /** Deletes a key unless it has changed. Resolves with whether the key was deleted. */
 export async function remove(item: Item): Promise<boolean> {
   return (await transact({ if: [unchanged(item.key, item)], then: [{ delete: btoa(item.key) }] })).succeeded;
+}
+
+/** Deletes a range unless it has a key that was created after `revision`. Resolves with the number of keys, or null. */
+export async function removeRange(range: Range, revision: number): Promise<number | null> {
+  const keys = keysOf(range);
+  const isOld = { of: keys, createRevision: revision + 1, is: 'less' };
+  const { succeeded, results } = await transact({ if: [isOld], then: [{ delete: keys }] });
+  return succeeded ? (results[0]?.deleted ?? 0) : null;
 }
 
 /** Writes without a condition, which needs no right to read. Resolves with the revision. */

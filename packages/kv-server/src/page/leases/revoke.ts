@@ -4,7 +4,8 @@ import type { VNode } from 'preact';
 
 import { identity, type Identity } from '../access/identity.ts';
 import { covers, intervalOfKey } from '../access/permissions.ts';
-import { ApiError, messageOf, requestJson } from '../api.ts';
+import { ApiError, messageOf } from '../api.ts';
+import { requestChange } from '../check-in.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import { h } from '../element.ts';
 import { whyUnavailable } from '../poller.ts';
@@ -63,7 +64,7 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
     if (turn !== begun || route.value !== place) return;
     const text = consequences(lease, keys);
     if (!(await askToConfirm({ title: `Revoke lease ${lease}?`, text, action: 'Revoke' }))) return;
-    const { deleted } = await requestJson<{ deleted: number }>(`v1/leases/${lease}`, { method: 'DELETE' });
+    const { deleted } = await requestChange<{ deleted: number }>(`v1/leases/${lease}`, { method: 'DELETE' });
     outcome.value = {
       tone: 'good',
       text: `Revoked lease ${lease}, which deleted ${plural(deleted, 'key')}.`,

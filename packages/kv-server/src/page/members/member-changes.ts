@@ -1,12 +1,12 @@
 import { signal } from '@preact/signals';
 
-import { refreshIdentity, type Identity } from '../access/identity.ts';
+import { refreshIdentity } from '../access/identity.ts';
 import { messageOf, requestJson } from '../api.ts';
+import { checkIn, requestChange } from '../check-in.ts';
 import { summaryOf } from '../headline.ts';
-import { isOutdated } from '../overview/is-outdated.ts';
 import { poll, refresh } from '../poll.ts';
 import type { Frame } from '../recording.ts';
-import { isFile, lostSince, moment, shown } from '../state.ts';
+import { isFile, moment, shown } from '../state.ts';
 import type { Member } from './member-rows.ts';
 
 const POLL_MS = 3_000;
@@ -22,8 +22,7 @@ const lacksRoot = signal(false);
 
 /** Runs one round of polling. If it fails, the previous list stays in place, and the live feed shows what is wrong. */
 async function readRound(): Promise<number> {
-  if (!isFile.peek() && lostSince.peek() === null)
-    await Promise.allSettled([refreshMembers(), refreshRights()]);
+  if (!isFile.peek()) await Promise.allSettled([refreshMembers(), refreshRights()]);
   return POLL_MS;
 }
 
@@ -32,11 +31,8 @@ async function refreshMembers(): Promise<void> {
 }
 
 async function refreshRights(): Promise<void> {
-  // Do not call `refreshIdentity` yet. It would replace the view with the login form, although the members can be read
-  // without a login.
-  const { enabled, user } = await requestJson<Pick<Identity, 'enabled' | 'user'>>('v1/access');
-  const { recording } = shown.peek();
-  const now = recording.frameAt(recording.to);
+  const { enabled, user } = await checkIn();
+  const now = shown.peek().recording.latest;
   if (!enabled || user === null) lacksRoot.value = enabled;
   // Reading a user's roles needs a leader.
   else if (now !== null && summaryOf(now).leader !== null)
@@ -50,9 +46,9 @@ export function watchMembers(end: AbortSignal): void {
 }
 
 /** Why the members cannot be changed now; null if they can. */
-export function obstacleOf(frame: Frame): string | null {
+export function obstacleOf(frame: Frame | null): string | null {
   if (isFile.value || moment.value !== null) return 'Members cannot be changed while you view the past.';
-  if (isOutdated()) return 'Members cannot be changed while this page’s server does not respond.';
+  if (frame === null) return 'Members cannot be changed until this page’s server responds.';
   if (summaryOf(frame).leader === null) return 'Members cannot be changed without a leader.';
   return lacksRoot.value ? 'To change the members, log in as a user with the role root.' : null;
 }
@@ -81,7 +77,7 @@ export function changeMember(
 }
 
 async function request(method: string, path: string, body: unknown): Promise<void> {
-  await requestJson(path, { method, body: body === undefined ? null : JSON.stringify(body) });
+  await requestChange(path, { method, body: body === undefined ? null : JSON.stringify(body) });
 }
 
 async function report(what: string, make: () => Promise<void>): Promise<boolean> {

@@ -6,6 +6,7 @@ import { milliseconds } from '../overview/units.ts';
 import type { Frame } from '../recording.ts';
 import { isFile } from '../state.ts';
 import { askToConfirm, badge, button, card, notice, table, type Column } from '../ui/index.ts';
+import { unseen } from '../unseen.ts';
 import { addDialog, isAdding, openAddDialog } from './add-dialog.ts';
 import { changeMember, lastChange, members, obstacleOf } from './member-changes.ts';
 import { effectOfRemoving, memberRowsOf, type MemberRow } from './member-rows.ts';
@@ -18,9 +19,9 @@ const STATES = {
 } as const;
 
 /** The members, and the controls that change them. */
-export function membersCard(frame: Frame): VNode {
+export function membersCard(frame: Frame | null): VNode {
   // A recording from a file may show a different cluster, so do not combine it with the addresses of the live cluster.
-  const rows = memberRowsOf(frame, isFile.value ? [] : members.value);
+  const rows = frame === null ? [] : memberRowsOf(frame, isFile.value ? [] : members.value);
   const obstacle = obstacleOf(frame);
   const last = lastChange.value;
   const disabledBecause = obstacle ?? (last?.tone === 'info' ? 'Another change is in progress.' : null);
@@ -30,31 +31,34 @@ export function membersCard(frame: Frame): VNode {
     {
       title: 'Members',
       class: 'members-card',
-      hint: learners === 0 ? voters : `${voters}, ${plural(learners, 'learner')}`,
+      hint:
+        frame === null ? undefined : learners === 0 ? voters : `${voters}, ${plural(learners, 'learner')}`,
       actions: [button('Add a node', () => openAddDialog(null), { kind: 'primary', disabledBecause })],
     },
     h(
       'div',
       { class: 'stack' },
-      obstacle === null ? null : notice('info', obstacle),
-      table<MemberRow>({
-        label: 'Members',
-        rows,
-        keyOf: ({ id }) => id,
-        columns: [
-          { name: 'Node', cell: ({ id }) => visible(id) },
-          { name: 'Role', cell: ({ role }) => (role === 'leader' ? h('b', null, role) : role) },
-          { name: 'State', cell: ({ state }) => badge(STATES[state][0], STATES[state][1]) },
-          detail('Client URL', ({ clientUrl }) => clientUrl && link(clientUrl)),
-          detail('Peer address', ({ peerAddress }) => peerAddress && visible(peerAddress)),
-          detail('Lag', ({ lag }) =>
-            lag === null ? null : lag === 0 ? 'none' : plural(lag, 'entry', 'entries'),
-          ),
-          detail('Disk sync', ({ syncMs }) => (syncMs === null ? null : milliseconds(syncMs))),
-          detail('Release', ({ release }) => release && visible(release)),
-          { name: 'Actions', kind: 'actions', cell: (row) => actions(row, rows, disabledBecause) },
-        ],
-      }),
+      obstacle === null || frame === null ? null : notice('info', obstacle),
+      frame === null
+        ? unseen()
+        : table<MemberRow>({
+            label: 'Members',
+            rows,
+            keyOf: ({ id }) => id,
+            columns: [
+              { name: 'Node', cell: ({ id }) => visible(id) },
+              { name: 'Role', cell: ({ role }) => (role === 'leader' ? h('b', null, role) : role) },
+              { name: 'State', cell: ({ state }) => badge(STATES[state][0], STATES[state][1]) },
+              detail('Client URL', ({ clientUrl }) => clientUrl && link(clientUrl)),
+              detail('Peer address', ({ peerAddress }) => peerAddress && visible(peerAddress)),
+              detail('Lag', ({ lag }) =>
+                lag === null ? null : lag === 0 ? 'none' : plural(lag, 'entry', 'entries'),
+              ),
+              detail('Disk sync', ({ syncMs }) => (syncMs === null ? null : milliseconds(syncMs))),
+              detail('Release', ({ release }) => release && visible(release)),
+              { name: 'Actions', kind: 'actions', cell: (row) => actions(row, rows, disabledBecause) },
+            ],
+          }),
       // The live region is rendered even while it is empty, because screen readers announce only changes to an existing
       // region.
       h(

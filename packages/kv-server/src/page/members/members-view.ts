@@ -4,7 +4,6 @@ import type { VNode } from 'preact';
 import { h } from '../element.ts';
 import { size } from '../format.ts';
 import { summaryOf } from '../headline.ts';
-import { isOutdated } from '../overview/is-outdated.ts';
 import { newestReport } from '../overview/numbers.ts';
 import { problemsCard } from '../overview/problems-card.ts';
 import { stat } from '../overview/status-card.ts';
@@ -30,14 +29,13 @@ export const membersView: View = {
 
 function render(): VNode {
   const { frame } = shown.value;
-  if (frame === null) return emptyState('Connecting to the cluster…');
   // The members come first, so that a newly listed problem does not move a button away from under the pointer.
   return h(
     'div',
     { class: 'stack' },
     membersCard(frame),
-    problemsCard(frame, isOutdated()),
-    h('div', { class: 'card-pair' }, storageCard(frame), backupsCard(frame)),
+    frame && problemsCard(frame),
+    frame && h('div', { class: 'card-pair' }, storageCard(frame), backupsCard(frame)),
   );
 }
 

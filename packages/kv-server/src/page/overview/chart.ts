@@ -68,7 +68,7 @@ function nearest(times: readonly number[], at: number): number {
 }
 
 function textOf({ format }: Chart, value: number | null | undefined): string {
-  return value === null || value === undefined ? 'none' : format(value);
+  return value === null || value === undefined ? 'no data' : format(value);
 }
 
 /** A line chart over time, whose legend shows the current values. */
@@ -113,7 +113,7 @@ function summary(options: Chart): string {
   const { series, period, format } = options;
   const ranges = series.map(({ name, points }) => {
     const values = points.flatMap(({ value }) => value ?? []);
-    if (values.length === 0) return `${name}: none.`;
+    if (values.length === 0) return `${name}: no data.`;
     return `${name}: lowest ${format(Math.min(...values))}, highest ${format(Math.max(...values))}.`;
   });
   return `In the ${ago(period.to - period.from)} up to ${timeOfDay(period.to)}. ${ranges.join(' ')}`;

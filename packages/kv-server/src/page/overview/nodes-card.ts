@@ -14,7 +14,8 @@ import { milliseconds, perSecond } from './units.ts';
  * mistaken for current ones.
  */
 export function nodesCard(frame: Frame, recording: Recording): VNode {
-  const before = recording.frameAt(frame.at - WINDOW_MS) ?? frame;
+  const begin = Math.max(recording.from, frame.at - WINDOW_MS);
+  const before = (recording.hasSeen(begin) ? recording.frameAt(begin) : null) ?? frame;
   const reportOf = (node: string): State | null => currentReport(frame.nodes.get(node), frame.at);
   const ofNode = (metric: Metric) => (node: string) =>
     metric({ at: frame.at, nodes: new Map([...frame.nodes].filter(([each]) => each === node)) }, before);

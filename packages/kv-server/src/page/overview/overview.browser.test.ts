@@ -150,6 +150,8 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
   it('says why a user who is not root cannot change the members', async () => {
     await post('users', { name: 'root', password: 'correct horse', roles: ['root'] });
     await post('users', { name: 'guest', password: 'correct horse', roles: [] });
+    // An open page would load itself again.
+    await live.page.goto('about:blank');
     await post('access', { enabled: true });
     const logIn = async (user: string): Promise<void> => {
       await live.open('#/members');

@@ -103,13 +103,15 @@ describe('the problems that need attention', () => {
 describe('the points of a chart', () => {
   /** Records the reports of one node at the given seconds. */
   function record(seconds: readonly number[], partsAt: (second: number) => ReportParts): Recording {
-    const recording = new Recording();
-    for (const second of seconds) {
-      const at = second * 1_000;
-      recording.add({ kind: 'node', node: 'n1', at, look: reportOf('n1', ['n1'], partsAt(second)) });
-      recording.add({ kind: 'tick', at, nodes: ['n1'] });
-    }
-    return recording;
+    return Recording.of(
+      seconds.flatMap((second) => {
+        const at = second * 1_000;
+        return [
+          { kind: 'node', node: 'n1', at, look: reportOf('n1', ['n1'], partsAt(second)) },
+          { kind: 'tick', at, nodes: ['n1'] },
+        ];
+      }),
+    );
   }
   const values = (recording: Recording, metric: Metric, seconds: number): unknown[] =>
     pointsOf(recording, metric, periodOf(recording.to, seconds * 1_000)).map(({ value }) => value);
@@ -127,7 +129,7 @@ describe('the points of a chart', () => {
 
   it('leave a gap where no data arrived, and at a restart', () => {
     const gap = record([0, 1, 10, 11, 12], steady);
-    expect(values(gap, requestRate, 9)).toEqual([10, 10, ...Array<null>(7).fill(null), 10]);
+    expect(values(gap, requestRate, 11)).toEqual([10, ...Array<null>(10).fill(null), 10]);
     const restart = record([0, 1, 2, 3, 4], (second) => ({
       boot: second < 2 ? 1 : 2,
       requests: 10 * (second % 2),

@@ -5,22 +5,13 @@ import { h } from '../element.ts';
 import type { Frame } from '../recording.ts';
 import { hrefOf, route } from '../router.ts';
 import { badge, card } from '../ui/index.ts';
-import { problemsOf, type Problem } from './problems.ts';
+import { problemsOf } from './problems.ts';
 
 const WORDS = { bad: 'Critical', warn: 'Warning', info: 'Advice' } as const;
 
-/**
- * The problems that need attention, with their remedies. If `isOutdated` is set, an empty list does not mean that
- * all is well.
- */
-export function problemsCard(frame: Frame, isOutdated: boolean): VNode {
-  const problems = problemsOf(frame);
-  const lost: Problem = {
-    tone: 'warn',
-    title: 'No news from this page’s server',
-    text: 'Check that it runs and can be reached, or open the page of another node.',
-  };
-  const rows = (isOutdated ? [lost] : problems).map(({ tone, title, text, concernsMembers }) =>
+/** The problems that need attention, with their remedies. */
+export function problemsCard(frame: Frame): VNode {
+  const rows = problemsOf(frame).map(({ tone, title, text, concernsMembers }) =>
     row(
       badge(tone, WORDS[tone]),
       title,

@@ -19,11 +19,6 @@ export interface Point {
 
 const MAX_POINTS = 120;
 const MIN_STEP_MS = 1_000;
-/** If two frames are further apart than this, no data was received in between. */
-const GAP_MS = 3_000;
-/** For data that is older than an hour, a recording keeps only one frame per minute. */
-const THINNED_AFTER_MS = 3_600_000;
-const THINNED_GAP_MS = 125_000;
 /** A rate over less time than this is mostly noise. */
 const MIN_RATE_MS = 400;
 
@@ -43,12 +38,11 @@ export function timesOf({ from, to, stepMs }: Period): readonly number[] {
 
 /** The value of a metric for the step that ends at `at`, or null if the recording has no data for that time. */
 export function valueAt(recording: Recording, metric: Metric, at: number, stepMs = 0): number | null {
-  const gapMs = recording.to - at > THINNED_AFTER_MS ? THINNED_GAP_MS : GAP_MS;
-  const now = recording.frameAt(at);
-  if (now === null || now.at > at || at - now.at > gapMs) return null;
-  const begin = now.at - Math.max(WINDOW_MS, stepMs);
+  const now = recording.hasSeen(at) ? recording.frameAt(at) : null;
+  if (now === null) return null;
+  const begin = Math.max(recording.from, now.at - Math.max(WINDOW_MS, stepMs));
   const before = recording.frameAt(begin) ?? now;
-  const isUsable = begin - before.at <= gapMs && now.at - before.at >= MIN_RATE_MS;
+  const isUsable = recording.hasSeen(begin) && now.at - before.at >= MIN_RATE_MS;
   // Without a usable earlier frame, pass the same frame twice. Rates are then unknown, but sizes are still available.
   return metric(now, isUsable ? before : now);
 }

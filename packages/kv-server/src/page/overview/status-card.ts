@@ -9,7 +9,21 @@ import { healthOf } from './health.ts';
 import { newestReport } from './numbers.ts';
 
 /** Shows the cluster's health, its leader, the number of nodes that are up, and the amount of stored data. */
-export function statusCard(frame: Frame, isOutdated: boolean): VNode {
+export function statusCard(frame: Frame | null): VNode {
+  return card(
+    { title: 'Status' },
+    h('dl', { class: 'stats' }, ...(frame === null ? unknownStats() : statsOf(frame))),
+  );
+}
+
+function unknownStats(): readonly VNode[] {
+  return [
+    stat('Health', 'Unknown', 'not seen'),
+    ...['Leader', 'Nodes up', 'Keys'].map((name) => stat(name, '–', '')),
+  ];
+}
+
+function statsOf(frame: Frame): readonly VNode[] {
   const { leader, term, voters, up, cutOff, spare } = summaryOf(frame);
   const { tone, label } = healthOf(frame);
   const status = newestReport(frame)?.status;
@@ -18,23 +32,16 @@ export function statusCard(frame: Frame, isOutdated: boolean): VNode {
       ? `needs ${plural(-spare, 'more voter')}`
       : `tolerates ${spare === 0 ? 'no failure' : plural(spare, 'failure')}`;
   const majority = voters.length === 0 ? '' : `majority is ${Math.floor(voters.length / 2) + 1}`;
-  return card(
-    { title: 'Status', hint: isOutdated ? 'as last seen' : undefined },
-    h(
-      'dl',
-      { class: 'stats' },
-      isOutdated
-        ? stat('Health', 'Unknown', 'no news', 'tone-warn')
-        : stat('Health', label, tolerance, `tone-${tone}`),
-      stat('Leader', leader === null ? 'None' : visible(leader), `term ${count(term)}`),
-      stat(
-        'Nodes up',
-        `${up.length} of ${frame.nodes.size}`,
-        cutOff.length > 0 ? `${cutOff.length} cut off` : majority,
-      ),
-      stat('Keys', status ? count(status.keys) : '–', status ? `revision ${count(status.revision)}` : ''),
+  return [
+    stat('Health', label, tolerance, `tone-${tone}`),
+    stat('Leader', leader === null ? 'None' : visible(leader), `term ${count(term)}`),
+    stat(
+      'Nodes up',
+      `${up.length} of ${frame.nodes.size}`,
+      cutOff.length > 0 ? `${cutOff.length} cut off` : majority,
     ),
-  );
+    stat('Keys', status ? count(status.keys) : '–', status ? `revision ${count(status.revision)}` : ''),
+  ];
 }
 
 /** A figure with its name and a note, for a `dl` of the class `stats`. */

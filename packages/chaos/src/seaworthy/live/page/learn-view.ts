@@ -37,10 +37,10 @@ function go(next: number): void {
 }
 
 function render(): VNode {
-  const { frame, recording } = shown.value;
+  const { recording } = shown.value;
   // The lesson always acts on the current state of the cluster, even while the picture replays the past.
   const now = recording.frameAt(recording.to);
-  if (frame === null || now === null) return emptyState('Waiting for the cluster…');
+  if (now === null) return emptyState('Waiting for the cluster…');
   return h(
     'div',
     { class: 'workbench learn' },
