@@ -34,14 +34,9 @@ export class WatchChannels {
 
   /** Starts the watch that `create` returns for the chosen channel. The watch lasts until its call is settled. */
   begin(create: (channel: Channel) => WatchCall): WatchCall {
-    let pooled = this.#pool.find(({ open }) => open < WATCHES_PER_CHANNEL);
-    if (pooled === undefined) {
-      pooled = { channel: this.#options.create(), open: 0, hasHeartbeat: false };
-      this.#pool.push(pooled);
-    }
-    const { channel } = pooled;
+    const taken = this.#withRoom();
+    const { channel } = taken;
     const call = create(channel);
-    const taken = pooled;
     const end = (): void => {
       taken.open--;
       if (!this.#isClosed) channel.endWatch(call);
@@ -53,6 +48,11 @@ export class WatchChannels {
     return call;
   }
 
+  /** The channel that the next watch will use. */
+  get next(): Channel {
+    return this.#withRoom().channel;
+  }
+
   get channels(): readonly Channel[] {
     return this.#pool.map(({ channel }) => channel);
   }
@@ -60,6 +60,14 @@ export class WatchChannels {
   close(): void {
     this.#isClosed = true;
     for (const { channel } of this.#pool) channel.close();
+  }
+
+  #withRoom(): PooledChannel {
+    const known = this.#pool.find(({ open }) => open < WATCHES_PER_CHANNEL);
+    if (known !== undefined) return known;
+    const pooled = { channel: this.#options.create(), open: 0, hasHeartbeat: false };
+    this.#pool.push(pooled);
+    return pooled;
   }
 
   async #sendHeartbeats(pooled: PooledChannel): Promise<void> {

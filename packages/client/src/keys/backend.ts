@@ -44,6 +44,8 @@ export interface Backend {
     onPage: (answer: Answer) => void,
     options: Pick<CallOptions, 'signal'>,
   ) => WatchHandle;
+  /** Sends a watch that ends with its first answer, to learn whether the server accepts it. */
+  readonly tryWatch: (body: Uint8Array, options: CallOptions) => Promise<unknown>;
   /** Absent if the client has no interceptors. */
   readonly interception?: Interception | undefined;
   readonly timeoutMs: number;

@@ -43,11 +43,19 @@ export class Interception {
     });
     const texts = Object.freeze(keys.map((key) => decoder.decode(key)));
     const cancels = this.#limit(chain, options);
-    try {
-      return await chain.run(interceptors, Object.freeze({ name, keys: texts, refuse: chain.refuse }));
-    } finally {
-      for (const cancel of cancels) cancel();
-    }
+    const returned = chain.run(interceptors, Object.freeze({ name, keys: texts, refuse: chain.refuse }));
+    await new Promise<void>((deliver) => {
+      const end = (): void => {
+        for (const cancel of cancels) cancel();
+        deliver();
+      };
+      returned.then(end, end);
+      // The interceptors get the rest of this task to note the outcome. Waiting for their I/O could keep a lock from the
+      // caller that holds it.
+      const deliverSoon = (): void => void cancels.push(ports.clock.schedule(0, deliver));
+      chain.outcome.then(deliverSoon, deliverSoon);
+    });
+    return await chain.outcome;
   }
 
   /** An interceptor that hangs must not outlast the call's timeout, its signal or the client. */

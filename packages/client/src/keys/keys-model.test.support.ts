@@ -47,8 +47,11 @@ export class KeysModel extends ModelStore {
         this.#end(received);
       } else if (request.op === 'watch') {
         const waiter = { received, request: decodeWatch(request.body.slice()) };
+        const { since, waitMs } = waiter.request;
+        // A poll that begins now and does not wait finds nothing.
+        if (since === 0 && waitMs === 0) return received.reply(this.#reply(false, NOTHING));
         this.#waiting.add(waiter);
-        timers.push(setTimeout(() => this.#answer(waiter, true), waiter.request.waitMs).unref());
+        timers.push(setTimeout(() => this.#answer(waiter, true), waitMs).unref());
       } else received.reply(this.apply(received.bytes));
       this.#tell();
     };

@@ -37,6 +37,7 @@ describe('a lease', () => {
       extensions: 0,
       isTransferring: () => false,
       watch: () => ({ promise: Promise.resolve(), stop: () => undefined }),
+      tryWatch: () => Promise.resolve(),
       random: seededRandom(1),
       end: new AbortController().signal,
     };

@@ -39,6 +39,7 @@ export function scripted(
     renew: ask,
     query: ask,
     watch,
+    tryWatch: () => Promise.resolve(),
     timeoutMs: 5_000,
     extensions: 0,
     isTransferring: () => false,

@@ -132,6 +132,9 @@ export class Watch implements AsyncIterable<KeyEvent> {
   readonly #synced: Promise<void>;
   #onSynced: () => void = () => undefined;
   #isSynced = false;
+  /** Whether a server has accepted the watch. */
+  #isAccepted = false;
+  readonly #isIntercepted: boolean;
   #renewedAt = -Infinity;
   readonly #progressMs: number | undefined;
 
@@ -147,6 +150,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     this.#progressMs = progressMs;
     this.#backend = backend;
     this.#options = options;
+    this.#isIntercepted = interception !== undefined;
     this.#replaced = backend.cluster();
     this.#scopeBytes = encoding.scope.length;
     this.#range =
@@ -178,10 +182,15 @@ export class Watch implements AsyncIterable<KeyEvent> {
 
   /**
    * Resolves when the watch has begun: every later change will be delivered. Rejects with `unavailable` after the
-   * client's timeout, or after `maxSilenceMs` if that was given.
+   * client's timeout, or after `maxSilenceMs` if that was given. Rejects too if the server refuses the watch.
    */
   async ready(options: CallOptions = {}): Promise<this> {
-    await this.#wait('ready', this.#begun, options, (timeoutMs) => notServed(timeoutMs));
+    await this.#wait(
+      'ready',
+      () => Promise.all([this.#begun, this.#confirm()]),
+      options,
+      (timeoutMs) => notServed(timeoutMs),
+    );
     return this;
   }
 
@@ -197,7 +206,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
       );
     const { signal, unlink } = linkSignals(options.signal, this.#options.signal, this.#backend.end);
     try {
-      if (!this.#isSynced) await this.#wait('synced', this.#synced, { ...options, signal }, tooLate);
+      if (!this.#isSynced) await this.#wait('synced', () => this.#synced, { ...options, signal }, tooLate);
     } catch (error) {
       this.#backend.end.throwIfAborted();
       throw error;
@@ -209,7 +218,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
 
   #wait(
     method: string,
-    promise: Promise<unknown>,
+    begin: () => Promise<unknown>,
     options: CallOptions,
     tooLate: (timeoutMs: number) => SeaworthyError,
   ): Promise<unknown> {
@@ -218,7 +227,29 @@ export class Watch implements AsyncIterable<KeyEvent> {
     const { maxSilenceMs, timeoutMs: own = maxSilenceMs === undefined ? undefined : Infinity } =
       this.#options;
     const { timeoutMs = own, signal } = options;
+    const promise = begin();
+    // The wait may fail before it observes the promise.
+    promise.catch(() => undefined);
     return waitWithin(this.#backend, promise, { timeoutMs, signal }, tooLate);
+  }
+
+  /**
+   * Asks a server whether it accepts the watch. The watch itself cannot tell, because it is opened only by its reader,
+   * and is silent until something changes.
+   */
+  async #confirm(): Promise<void> {
+    // Nothing may be sent before the client's interceptors have allowed the watch.
+    if (this.#isIntercepted) await this.#begun;
+    if (this.#isAccepted || this.#isAborted) return;
+    const { previous = false, only = 'all', maxSilenceMs = MAX_SILENCE_MS, signal } = this.#options;
+    const body = encodeWatch({ range: this.#range, since: 0, waitMs: 0, previous, only });
+    try {
+      await this.#backend.tryWatch(body, { timeoutMs: maxSilenceMs, signal });
+      this.#isAccepted = true;
+    } catch (error) {
+      if (this.#isAborted) return;
+      throw isSeaworthyError(error) && error.code === 'timeout' ? notServed(maxSilenceMs, error) : error;
+    }
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<KeyEvent, void, undefined> {
@@ -323,6 +354,7 @@ export class Watch implements AsyncIterable<KeyEvent> {
     });
     const onPage = (answer: Answer): void => {
       silence.reset();
+      this.#isAccepted = true;
       if (pages.add(answer)) return;
       // Backpressure: a slow reader's watch is paused to bound memory. It stays open, so that the server keeps the
       // changes that a compaction would drop. A watch that is stopped instead later resumes from the store's history.

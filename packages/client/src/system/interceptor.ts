@@ -12,7 +12,7 @@ export interface ClientCall {
 
 /**
  * Wraps a call of the client with all its retries. `next` runs the remaining interceptors and the call, and returns
- * the call's result or error. What the interceptor returns is awaited, but does not replace that result.
+ * the call's result or error. Whatever the interceptor does after `next` neither replaces nor delays that result.
  */
 export type ClientInterceptor = (call: ClientCall, next: () => Promise<unknown>) => unknown;
 

@@ -33,6 +33,11 @@ export class InterceptorChain<Result> {
     this.#abandoned = new Promise((resolve) => (this.#stopWaiting = resolve));
   }
 
+  /** The outcome of the call, whether or not the interceptors have returned. */
+  get outcome(): Promise<Result> {
+    return this.#outcome;
+  }
+
   /** Returns the outcome of the call, once the interceptors have returned or were abandoned. */
   run<Call>(interceptors: readonly Interceptor<Call, Result>[], call: Call, index = 0): Promise<Result> {
     if (this.#isDecided) return this.#outcome;

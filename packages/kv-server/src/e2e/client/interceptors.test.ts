@@ -161,6 +161,14 @@ it('if an interceptor throws after a write, the client warns and still returns t
   await until('the warning', () => warned.mock.calls.length === 1);
 });
 
+it('an interceptor that hangs after the call withholds neither its result nor its error', async () => {
+  current = (_, next) => next().then(never, never);
+  const lock = await kv.lock('held', { timeoutMs: Infinity });
+  await lock.release();
+  await kv.put('word', 'x');
+  await expect(kv.increment('word')).rejects.toMatchObject({ code: 'not_a_number' });
+});
+
 it('a call stops waiting for an interceptor when the call is aborted or the client is closed', async () => {
   const client = await cluster.connect({ interceptors: [never], timeoutMs: Infinity });
   const abort = new AbortController();

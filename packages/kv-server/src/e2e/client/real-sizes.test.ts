@@ -23,6 +23,8 @@ it('a native watch reserves memory for its key until it ends', async () => {
   );
   const key = 'k'.repeat(60_000);
   const events = (await kv.watch({ key }).ready())[Symbol.asyncIterator]();
+  // `ready` has made a short watch of its own.
+  release.mockClear();
   await Promise.all([events.next(), kv.put(key, 'v')]);
   expect(release).not.toHaveBeenCalled();
   await events.return();
