@@ -1,3 +1,5 @@
+import type { Answer, Reply } from '@seaworthy/client/wire';
+
 import type { OutputGate } from '../admission/output-account.ts';
 import type { WhenWritable } from '../admission/semaphore.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
@@ -24,6 +26,8 @@ export interface RequestContext {
    * Default false.
    */
   readonly isOrdered?: boolean;
+  /** @internal Whether pipelined reads must keep their order too. Default false. */
+  readonly ordersReads?: boolean;
   /** @internal Whether a transaction may be as wide and deep as the etcd API allows. Default false. */
   readonly isWide?: boolean;
   /**
@@ -45,12 +49,20 @@ export interface RequestContext {
   readonly isIntercepted?: boolean | undefined;
   /** @internal Set if the API itself retries the request, so that the interceptors see it only once. */
   readonly retried?: RetriedRequest;
+  /** @internal Whether the client's conditions held, if the API has wrapped them in a transaction of its own. */
+  readonly succeededIn?: ((answer: Answer) => boolean) | undefined;
 }
 
 /** @internal The state that is shared by all attempts of one request. */
 export interface RetriedRequest {
   /** Set once the interceptors have allowed the request. The API calls it with the reply to the last attempt. */
   report: ReplyCallback | undefined;
+}
+
+/** The reply as the interceptors and the audit log see it. */
+export function asObserved(reply: Reply, { succeededIn }: Pick<RequestContext, 'succeededIn'>): Reply {
+  if (!reply.ok || succeededIn === undefined) return reply;
+  return { ok: true, answer: { ...reply.answer, succeeded: succeededIn(reply.answer) } };
 }
 
 /** The context of the server's own requests. */

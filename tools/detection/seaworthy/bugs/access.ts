@@ -58,13 +58,13 @@ export const ACCESS_BUGS: readonly PlantedBug[] = [
     replace: 'null',
   }),
   bug('nested-rules-not-strict', 'the strict rules do not reach into nested transactions', UNCHECKED, {
-    file: NEEDS,
-    find: 'needsOfAll(action, isStrict);',
-    replace: 'needsOfAll(action, false);',
+    file: `${MACHINE}/access/command-parts.ts`,
+    find: 'addParts(parts, action);',
+    replace: 'parts.push(...addParts([], action).filter(({ name }) => !/renew|leases|compact/.test(name)));',
   }),
   bug('renewal-unchecked', 'any user renews any lease under the strict rules', UNCHECKED, {
     file: NEEDS,
-    find: "if (isStrict) yield { right: 'write', lease: action.lease };",
+    find: "if (isStrict && name === 'renew') return { right: 'write', lease };",
     replace: '',
   }),
   bug('lease-takes-one-key-more', 'a lease takes one key beyond its limit', LIMIT, {

@@ -1,3 +1,4 @@
+import type { Action, Request } from '@seaworthy/client/wire';
 import type { Cancel } from '@seaworthy/core';
 import { owned } from '@seaworthy/core/internal';
 
@@ -5,10 +6,12 @@ import { noMemory } from '../grpc/message-reader.ts';
 import { pastDeadline, type CallContext } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError } from '../grpc/status.ts';
+import { only, readOf } from '../shared/store-calls.ts';
+import { decideOnce, requestFor } from './decide-once.ts';
 import { deleteRange, range, txn } from './kv.ts';
 import { grant, renew } from './lease.ts';
 import * as messages from './messages.ts';
-import { pastLogin, type EtcdStore } from './store.ts';
+import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 import { WatchStream } from './watch.ts';
 
 const NOTHING = new Uint8Array(0);
@@ -71,7 +74,23 @@ export async function acquireLock(
   onGone: (listener: () => void) => void,
 ): Promise<LockHolder> {
   const release = reserveName(store, request.name);
-  return await waitInQueue(store, request, call, onGone).finally(release);
+  const wait = (allowed: CallContext): Promise<LockHolder> => waitInQueue(store, request, allowed, onGone);
+  return await decideOnce(store, call, () => describeSteps(request), wait).finally(release);
+}
+
+/** The steps of {@link waitInQueue} for the interceptors. Until the lease is granted, the key ends in 0. */
+function describeSteps({ name, lease, value }: LockRequest): Request {
+  const prefix = prefixOf(name);
+  const key = keyOf(prefix, lease);
+  const granting: Action[] =
+    lease === 0 ? [{ do: 'grant', lease: 0, ttlMs: 1_000 * DEFAULT_TTL_SECONDS }] : [];
+  const put = { do: 'put', key, value: value ?? NOTHING, lease: leaseOf(lease), previous: false } as const;
+  const queue = { ...readOf(prefix), range: { key: prefix, end: prefixEnd(prefix) } };
+  return requestFor(only(...granting, put, queue));
+}
+
+function keyOf(prefix: Uint8Array, lease: Int): Uint8Array {
+  return owned(Buffer.concat([prefix, Buffer.from(lease.toString(16))]));
 }
 
 async function waitInQueue(
@@ -88,7 +107,7 @@ async function waitInQueue(
   });
   const lease = wanted === 0 ? (await grant(store, 0, DEFAULT_TTL_SECONDS, call)).lease.lease : wanted;
   const prefix = owned(prefixOf(name));
-  const key = owned(Buffer.concat([prefix, Buffer.from(lease.toString(16))]));
+  const key = keyOf(prefix, lease);
   const holder = { key, revision: await enqueue(store, key, value, lease, call), lease };
   const waiter = pastDeadline(pastLogin(call));
   for (;;) {
@@ -209,9 +228,7 @@ function whenDeleted(
       end,
       fail: end,
     },
-    // The interceptors see the reads before and after this watch, but not the watch itself. If an interceptor could
-    // refuse the watch, the waiter would repeat its read in a busy loop.
-    { ...call, isIntercepted: true },
+    call,
     // Retry without limit: a client keeps waiting for a lock through an outage, for as long as its lease lasts.
     Infinity,
   );

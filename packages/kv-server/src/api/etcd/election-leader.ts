@@ -1,9 +1,11 @@
 // Reads and follows the leader of an election of etcd's API.
+import type { Request } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core/internal';
 
 import { stream, type CallContext, type Outgoing, type StreamMethod } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { prefixEnd, prefixOf, reserveName } from './acquire-lock.ts';
+import { decideOnce, watchOf } from './decide-once.ts';
 import { range } from './kv.ts';
 import * as messages from './messages.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
@@ -60,7 +62,7 @@ class Observer {
   readonly #store: EtcdStore;
   readonly #name: Uint8Array;
   readonly #outgoing: Outgoing<object>;
-  /** The context of everything after the first read, which continues after the login has expired. */
+  /** The context of everything after the first read, which depends neither on the login nor on the interceptors. */
   readonly #admitted: CallContext;
   readonly #release: () => void;
   #changes: WatchStream | null = null;
@@ -71,7 +73,7 @@ class Observer {
     this.#store = store;
     this.#name = owned(name);
     this.#outgoing = outgoing;
-    this.#admitted = pastLogin(call);
+    this.#admitted = { ...pastLogin(call), isIntercepted: true };
     this.#continueWith(this.#first(call));
   }
 
@@ -84,7 +86,10 @@ class Observer {
   async #first(call: CallContext): Promise<Leadership> {
     // As a watch does, an observer waits for the first leader of a server that has just started.
     if (call.needsLeader) await this.#store.firstLeader();
-    return await leaderOf(this.#store, this.#name, call);
+    const prefix = prefixOf(this.#name);
+    // The interceptors see both a watch and a read, because a rule may forbid either.
+    const describe = (): Request => watchOf({ key: prefix, end: prefixEnd(prefix) });
+    return await decideOnce(this.#store, call, describe, () => leaderOf(this.#store, this.#name, call));
   }
 
   #continueWith(reading: Promise<Leadership>): void {
@@ -117,7 +122,7 @@ class Observer {
         end: () => this.#outgoing.end(),
         fail: (error) => this.#outgoing.fail(error),
       },
-      { ...this.#admitted, isIntercepted: true },
+      this.#admitted,
     );
     this.#changes = changes;
     changes.onMessage(messages.watchRequest.complete({ create_request: { ...keys, start_revision } }));

@@ -1,7 +1,7 @@
 import type { ErrorCode, ErrorReply } from '@seaworthy/client/wire';
 
 import type { Limit, LimitRefusal } from '../../machine/refused.ts';
-import { AWAITS_ACCESS, AWAITS_ROOT, RECOVERING } from '../../service/refusals.ts';
+import { AWAITS_ACCESS, AWAITS_ROOT, isUndecided, RECOVERING } from '../../service/refusals.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 
 /** An error with etcd's message. Clients compare these texts exactly, so they must not change. */
@@ -63,9 +63,7 @@ export function codeOf(refusal: ErrorReply): ErrorCode {
  */
 export function failAfterChange(error: unknown): never {
   const isRetryable = error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'busy');
-  // An interceptor's refusal would tell the client that nothing was changed.
-  const isRefused = error instanceof GrpcError && error.reason === 'refused';
-  throw isRetryable || isRefused ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
+  throw isRetryable ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
 }
 
 /** Converts a refusal to etcd's error. `hasCredentials`: whether the client sent credentials. */
@@ -76,6 +74,8 @@ export function errorOf(refusal: LimitRefusal, hasCredentials: boolean): GrpcErr
     return etcdError('unavailable', leader === null ? 'no leader' : 'leader changed');
   if (code === 'unauthenticated' && !hasCredentials)
     return etcdError('invalidArgument', 'user name is empty', code);
+  // etcd's clients retry only this status. Any other would end their watches for good.
+  if (isUndecided(refusal)) return etcdError('unavailable', message, code);
   if (code === 'refused') return etcdError('permissionDenied', `refused: ${message}`, code);
   const [status, text] = TEXTS[code] ?? [];
   if (status !== undefined) return etcdError(status, `${text}${detailOf(code, message, limit)}`, code, limit);

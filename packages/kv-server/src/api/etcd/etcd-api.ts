@@ -16,7 +16,8 @@
 //    JSON under `/v3/`.
 // 2. `store.ts` converts revisions and keys. `execution.ts` retries a command during a leader change or overload, and
 //    decides when to give up. `write-deduplicator.ts` gives writes a session, so that a retry is not applied twice.
-//    `errors.ts` maps the store's refusals to etcd's status codes and texts.
+//    `errors.ts` maps the store's refusals to etcd's status codes and texts. `decide-once.ts` shows a call of several
+//    commands to the interceptors as a whole.
 // 3. `kv.ts` has Range, Put, DeleteRange, Txn and Compact, and splits a deletion that is too large into batches.
 //    `txn.ts` checks a transaction's limits and translates it, and `distinct-keys.ts` refuses one that changes a key
 //    twice. `deferred-reads.ts` handles a transaction whose answer would exceed the store's limit: it performs the

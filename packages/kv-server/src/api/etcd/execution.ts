@@ -18,7 +18,7 @@ import { pause } from '@seaworthy/replica/internal';
 import type { WriteRetryQueue } from '../../admission/write-retry-queue.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import type { KvService } from '../../service/kv-service.ts';
-import { CLIENT_GONE, TOO_MANY_WRITES } from '../../service/refusals.ts';
+import { CLIENT_GONE, isUndecided, TOO_MANY_WRITES } from '../../service/refusals.ts';
 import type { RetriedRequest } from '../../service/request-context.ts';
 import { pastDeadline, type CallContext, type Responder } from '../grpc/method.ts';
 import { deadlineExceeded } from '../grpc/status.ts';
@@ -185,6 +185,8 @@ export class Execution implements RetriedRequest {
     const fail = (why: ErrorReply): never => {
       throw errorOf(why, call.caller.authorization !== undefined);
     };
+    // Another attempt could take seconds again, whereas the client can turn to another server.
+    if (isUndecided(refusal)) fail(refusal);
     const code = codeOf(refusal);
     const isLate = clock.monotonicNow() >= this.#endsAt;
     const hasSession = this.#idempotencyKey.session !== 0;

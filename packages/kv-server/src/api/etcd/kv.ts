@@ -1,4 +1,10 @@
-import { encodeTransaction, type Answer, type Outcome, type Transaction } from '@seaworthy/client/wire';
+import {
+  encodeTransaction,
+  type Answer,
+  type Outcome,
+  type Request,
+  type Transaction,
+} from '@seaworthy/client/wire';
 
 import { alwaysWritable } from '../../admission/semaphore.ts';
 import { SERVING_LEVEL } from '../../machine/entries/level.ts';
@@ -16,6 +22,7 @@ import { GrpcError } from '../grpc/status.ts';
 import { doneOf, only, type Done } from '../shared/store-calls.ts';
 import { leaseIn } from '../../machine/read-key.ts';
 import { CallLists } from './call-lists.ts';
+import { decideOnce, needsDecision, requestFor } from './decide-once.ts';
 import { isAnswerTooLarge, PreviousKeys, withoutReads, withUnreadRanges } from './deferred-reads.ts';
 import { etcdError, failAfterChange } from './errors.ts';
 import * as messages from './messages.ts';
@@ -126,6 +133,13 @@ export async function range(
   checkRange(request);
   const plan = new RangePlan(store, request);
   const query = only(plan.action);
+  if (needsDecision(store, call))
+    return await decideOnce(
+      store,
+      call,
+      () => requestFor(query, request.serializable),
+      (allowed) => range(store, request, allowed),
+    );
   const lists = new CallLists(store, call, true);
   return await lists.build(async (isRepeated) => {
     const read = (): Promise<Answer> =>
@@ -223,6 +237,13 @@ export async function deleteRange(
   checkDelete(request);
   const action = deleteAction(request);
   if (isReversed(action.range)) return { header: store.header() };
+  if (needsDecision(store, call))
+    return await decideOnce(
+      store,
+      call,
+      () => requestFor(only(action)),
+      (allowed) => deleteRange(store, request, allowed),
+    );
   const divisible = { ...call, isDivisible: true };
   if (request.prev_kv) {
     const none = { request_range: undefined, request_put: undefined, request_txn: undefined };
@@ -279,6 +300,11 @@ export async function txn(
   call: CallContext,
 ): Promise<messages.TxnResponse> {
   checkTxn(request, store.service.limitScale);
+  if (needsDecision(store, call)) {
+    const describe = (): Request =>
+      requestFor(new TxnPlan(store, request).transaction, isSerializable(request));
+    return await decideOnce(store, call, describe, (allowed) => txn(store, request, allowed));
+  }
   const mayChange = isWriting(request);
   const plan = new TxnPlan(store, request);
   const { transaction: planned } = plan;

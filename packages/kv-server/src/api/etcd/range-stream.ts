@@ -1,8 +1,9 @@
-import type { Action, Outcome } from '@seaworthy/client/wire';
+import type { Action, Outcome, Request } from '@seaworthy/client/wire';
 
 import { stream, type CallContext, type StreamMethod } from '../grpc/method.ts';
 import { GrpcError } from '../grpc/status.ts';
 import { only } from '../shared/store-calls.ts';
+import { decideOnce, requestFor } from './decide-once.ts';
 import { range } from './kv.ts';
 import {
   rangeRequest,
@@ -37,7 +38,9 @@ export function rangeStream(store: EtcdStore): StreamMethod {
         // Copy the keys. They are views of a message that may have megabytes, which a slow client would keep in
         // memory.
         const kept = { ...request, key: Buffer.from(request.key), range_end: Buffer.from(request.range_end) };
-        sendPages(store, kept, call, send).then(
+        const describe = (): Request =>
+          requestFor(only(new RangePlan(store, kept).action), kept.serializable);
+        decideOnce(store, call, describe, (allowed) => sendPages(store, kept, allowed, send)).then(
           () => outgoing.end(),
           (error: unknown) => outgoing.fail(error),
         );
@@ -64,8 +67,12 @@ async function sendPages(
   request: RangeRequest,
   call: CallContext,
   send: (page: RangeResponse) => boolean,
-): Promise<void> {
-  if (request.count_only) return void send(await range(store, request, call));
+): Promise<Pick<RangeResponse, 'header'>> {
+  if (request.count_only) {
+    const counted = await range(store, request, call);
+    send(counted);
+    return counted;
+  }
   const { action } = new RangePlan(store, request);
   const later = { ...pastLogin(call), needsLeader: false };
   let header: Header | undefined;
@@ -93,4 +100,5 @@ async function sendPages(
     const limit = action.limit === 0 ? 0 : action.limit - count;
     key = await sendPage({ ...action, range: { key, end: action.range.end }, revision, limit });
   }
+  return { header: header as Header };
 }

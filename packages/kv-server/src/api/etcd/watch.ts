@@ -2,8 +2,6 @@ import { encodeCommand, encodeWatch, type KeyRange, type Reply } from '@seaworth
 import { owned } from '@seaworthy/core/internal';
 
 import type { LimitRefusal } from '../../machine/refused.ts';
-import type { Interception } from '../../service/intercept/interception.ts';
-import { onRange } from '../../service/intercept/operations.ts';
 import { WatchCursor } from '../../service/watch/history-holds.ts';
 import type { OpenWatch } from '../../service/watch/watches.ts';
 import { SharedFields } from '../grpc/message-type.ts';
@@ -11,7 +9,7 @@ import type { CallContext, Incoming, Outgoing } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
-import { asEtcd } from './cluster.ts';
+import { decideOnce, needsDecision, watchOf } from './decide-once.ts';
 import { errorOf, etcdError, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
 import { OrderedAnswers } from './ordered-answers.ts';
@@ -163,10 +161,9 @@ export class WatchStream implements Incoming<WatchRequest> {
     const cursor = new WatchCursor();
     const start = startOf(watcher.request);
     this.#store.service.watchService.watches.accept(cursor, start ?? this.#store.machine.revision + 1);
-    const { interception } = this.#store.service.privileges;
-    const isShown = interception !== null && this.#call.isIntercepted !== true;
+    const isShown = needsDecision(this.#store, this.#call);
     this.#answers.add(
-      (isShown ? this.#intercept(watcher, interception) : this.#admit(watcher, this.#call)).then(
+      (isShown ? this.#intercept(watcher) : this.#admit(watcher, this.#call)).then(
         ({ revision }) => this.#begin.bind(this, watcher, cursor, revision),
         (error: unknown) => this.#deny.bind(this, watcher, cursor, error),
       ),
@@ -231,13 +228,15 @@ export class WatchStream implements Incoming<WatchRequest> {
    * Runs the interceptors for a watch. The watch gets its revision first, so that it misses no write that is made while
    * the interceptors decide.
    */
-  async #intercept(watcher: Watcher, interception: Interception): Promise<Done> {
+  async #intercept(watcher: Watcher): Promise<Done> {
     const done = await this.#admit(watcher, { ...this.#call, isIntercepted: true });
-    const operations = [onRange('watch', watcher.range)];
-    const request = { name: 'watch', operations, caller: this.#call.caller, isLocal: true };
-    return await asEtcd(this.#store, this.#call, () =>
-      interception.around(request, () => Promise.resolve(done)),
+    await decideOnce(
+      this.#store,
+      this.#call,
+      () => watchOf(watcher.range),
+      () => Promise.resolve(undefined),
     );
+    return done;
   }
 
   #begin(watcher: Watcher, cursor: WatchCursor, revision: number): void {

@@ -16,7 +16,7 @@ import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/cal
 import type { KvService } from '../../service/kv-service.ts';
 import { storedBytesIn } from '../../service/read.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
-import type { WatchCursor } from '../../service/watch/history-holds.ts';
+import type { RequestContext } from '../../service/request-context.ts';
 import { apiErrorOf, type ApiError } from '../shared/api-error.ts';
 import { encodeCommandInSteps, LARGE_VALUE_BYTES } from '../shared/encode-in-steps.ts';
 import { checked } from '../shared/input.ts';
@@ -29,6 +29,9 @@ import { HttpError } from './http-error.ts';
 import { keyFromPath } from './range-query.ts';
 import { mediaType, readBody, type Allocate, type Body } from './read-body.ts';
 import { sessionHeaders } from './schemas.ts';
+
+/** What a route may add to the context of its request. */
+type Extras = Pick<RequestContext, 'cursor' | 'succeededIn'>;
 
 export const RAW = 'application/octet-stream';
 export const JSON_TYPE = 'application/json';
@@ -63,13 +66,13 @@ export async function execute(
   context: Context,
   operation: Operation,
   idempotencyKey: IdempotencyKey,
-  cursor?: WatchCursor,
+  extras?: Extras,
 ): Promise<Answer> {
   const isLarge = commandBytes(operation) > LARGE_VALUE_BYTES;
   const encoded = isLarge
     ? await encodeCommandInSteps(operation, idempotencyKey, throttleOf(service))
     : encodeCommand(operation, idempotencyKey);
-  return await send(service, context, encoded, cursor);
+  return await send(service, context, encoded, extras);
 }
 
 /** Binds {@link execute} to a service and a request, for the store calls shared with other APIs. */
@@ -78,14 +81,14 @@ export function executorOf(
   context: Context,
   idempotencyKey: IdempotencyKey = NO_SESSION,
 ): Execute {
-  return (operation, cursor) => execute(service, context, operation, idempotencyKey, cursor);
+  return (operation, cursor) => execute(service, context, operation, idempotencyKey, { cursor });
 }
 
 export async function send(
   service: KvService,
   context: Context,
   encoded: Uint8Array,
-  cursor?: WatchCursor,
+  { cursor, succeededIn }: Extras = {},
 ): Promise<Answer> {
   // A redirect during a handover would lead to the node that is stopping.
   if (service.handoverGate.isClosed) await service.handoverGate.opened();
@@ -98,7 +101,13 @@ export async function send(
       holdForResponse(context, storedBytesIn(reply.answer));
       resolve(reply.answer);
     };
-    service.execute(encoded, respond, { caller: callerIn(context), forwardWrites, isCancelled, cursor });
+    service.execute(encoded, respond, {
+      caller: callerIn(context),
+      forwardWrites,
+      isCancelled,
+      cursor,
+      succeededIn,
+    });
   });
 }
 

@@ -1,5 +1,6 @@
 import {
   type Action,
+  type Answer,
   commandBytes,
   type Comparison,
   type IdempotencyKey,
@@ -16,6 +17,7 @@ import { checked } from '../shared/input.ts';
 import { readDocument } from '../shared/json-document.ts';
 import { stateMembers } from '../shared/outcome-text.ts';
 import {
+  doneOf,
   firstOf,
   only,
   readKey,
@@ -24,6 +26,7 @@ import {
   sumIn,
   transact,
   type Done,
+  type Execute,
 } from '../shared/store-calls.ts';
 import { prefers } from './accept.ts';
 import {
@@ -44,6 +47,7 @@ import { jsonResponse } from './json-response.ts';
 import { KEY_ROUTE } from './key-path.ts';
 import {
   guarded,
+  hasSucceeded,
   preconditionFailed,
   preconditionsOf,
   statusOfRead,
@@ -242,10 +246,9 @@ async function change(
 ): Promise<Done> {
   const idempotencyKey = idempotencyKeyOf(context);
   const whole = guarded(keyOf(context), conditions, transaction);
-  return unguarded(
-    conditions,
-    await transact(executorOf(service, context, idempotencyKey), whole, throttleOf(service)),
-  );
+  const succeededIn = (answer: Answer): boolean => hasSucceeded(conditions, doneOf(answer));
+  const run: Execute = (operation) => execute(service, context, operation, idempotencyKey, { succeededIn });
+  return unguarded(conditions, await transact(run, whole, throttleOf(service)));
 }
 
 /** Reads the value from a JSON body. */

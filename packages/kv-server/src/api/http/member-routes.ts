@@ -51,8 +51,16 @@ export function addMemberRoutes(router: Router, change: ChangeMembers, service: 
     try {
       if (request.type === 'list') return await change(request);
       const [caller, name] = [callerIn(context), nameIn(request)];
-      const done = await service.privileges.intercept(caller, what, name, () => change(request));
-      service.privileges.noteDone(caller, what, name);
+      const { privileges } = service;
+      const replaced = 'replaces' in request ? request.replaces : null;
+      // A replacement also removes a member, which a rule about removals must be able to refuse.
+      const done = await privileges.intercept(caller, what, name, () =>
+        replaced === null
+          ? change(request)
+          : privileges.intercept(caller, 'member-remove', replaced, () => change(request)),
+      );
+      privileges.noteDone(caller, what, name);
+      if (replaced !== null) privileges.noteDone(caller, 'member-remove', replaced);
       return done;
     } catch (error) {
       if (!(error instanceof MembershipError)) return refused(error);

@@ -98,12 +98,25 @@ function noneOf(key: Uint8Array, tags: Tags): readonly Comparison[] {
  * inner transaction did not run.
  */
 export function unguarded(conditions: Preconditions | null, done: Done): Done {
+  const inner = innerOf(conditions, done);
+  if (typeof inner === 'string') throw preconditionFailed(inner, done.revision);
+  return inner;
+}
+
+/** Whether both the preconditions and the conditions of the inner transaction held. */
+export function hasSucceeded(conditions: Preconditions | null, done: Done): boolean {
+  const inner = innerOf(conditions, done);
+  return typeof inner !== 'string' && inner.succeeded;
+}
+
+/** The result of the inner transaction, or the name of the precondition that kept it from running. */
+function innerOf(conditions: Preconditions | null, done: Done): Done | (typeof NAMES)[number] {
   const { revision } = done;
   let inner = done;
   for (const name of NAMES) {
     if ((conditions?.[name] ?? null) === null) continue;
     const [outcome] = inner.outcomes;
-    if (outcome?.did !== 'choose') throw preconditionFailed(name, revision);
+    if (outcome?.did !== 'choose') return name;
     inner = { ...outcome, revision };
   }
   return inner;

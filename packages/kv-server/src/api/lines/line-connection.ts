@@ -98,6 +98,7 @@ export class LineConnection {
       forwardWrites: true,
       isLightClient: true,
       isOrdered: true,
+      ordersReads: true,
       isCancelled,
     };
     const { output } = this.#context.caller;

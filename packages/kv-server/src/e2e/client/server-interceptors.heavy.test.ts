@@ -1,3 +1,5 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+
 import { connect, type Client } from '@seaworthy/client';
 import type { Address, Warning } from '@seaworthy/replica/internal';
 import { freePort, until } from '@seaworthy/test-support';
@@ -5,6 +7,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 
 import { putRequest } from '../../api/etcd/messages.ts';
 import { startServer } from '../../server/kv-server.ts';
+import type { AuditRecord } from '../../service/auth/audit.ts';
 import type { ServerCall, ServerInterceptor } from '../../service/intercept/interceptor.ts';
 import { grpcStatus, sendLines } from '../../testing/raw-clients.ts';
 import { SECRET, ServerCluster, startAlone } from '../../testing/server-cluster.ts';
@@ -113,6 +116,138 @@ it('a server interceptor sees a put that keeps the old value as a "touch" operat
   expect(calls.at(-1)?.operations).toMatchObject([{ name: 'touch', key: 'kept', value: undefined }]);
 });
 
+describe('a write that returns a stored value is also a read', () => {
+  const [key, encoded] = ['secret/a', base64('secret/a')];
+  const refusal = async (response: Promise<Response>): Promise<never> => {
+    const { status } = await response;
+    throw Object.assign(new Error('over HTTP'), { code: status === 403 ? 'refused' : status });
+  };
+
+  it.each<[string, () => Promise<unknown>]>([
+    ['an empty append', () => kv.transaction({ then: [{ append: key, value: '', previous: true }] })],
+    ['a nested deletion', () => kv.transaction({ then: [{ then: [{ delete: key, previous: true }] }] })],
+    ['an increment', () => kv.increment(key, 0)],
+    ['a failed cas', () => kv.cas(key, 'guess', '2')],
+    [
+      'a put over HTTP',
+      () => refusal(http('POST', '/v1/txn', { then: [{ put: key, value: '', previous: true }] })),
+    ],
+    [
+      "etcd's put",
+      () => refusal(http('POST', '/v3/kv/put', { key: encoded, ignore_value: true, prev_kv: true })),
+    ],
+    ["etcd's deletion", () => refusal(http('POST', '/v3/kv/deleterange', { key: encoded, prev_kv: true }))],
+  ])('%s', async (_, read) => {
+    current = (call, next) =>
+      call.operations.some((each) => each.name === 'get' && each.key === key) ? call.refuse('no') : next();
+    await kv.put(key, '1');
+    await expect(read()).rejects.toMatchObject({ code: 'refused' });
+  });
+
+  it('keeps the name and the keys of the write', async () => {
+    await kv.increment('counter');
+    const operations = [{ name: 'increment', by: 1 }, { name: 'get' }];
+    expect(calls).toMatchObject([{ name: 'increment', keys: ['counter'], operations }]);
+  });
+});
+
+it('a server interceptor sees the keys that a call lists or deletes through their lease', async () => {
+  const [{ lease } = {}] = await sendLines(lines, [{ op: 'grant', ttlMs: 60_000 }]);
+  await sendLines(lines, [{ op: 'put', key: 'leased', value: '1', lease }]);
+  calls = [];
+  await sendLines(lines, [
+    { op: 'lease', lease, keys: true },
+    { op: 'revoke', lease },
+  ]);
+  expect(calls).toMatchObject([
+    { name: 'lease', keys: ['leased'], operations: [{ lease }, { name: 'get', key: 'leased' }] },
+    { name: 'revoke', keys: ['leased'], operations: [{ lease }, { name: 'delete', key: 'leased' }] },
+  ]);
+});
+
+it('a server interceptor learns whether the conditions of a call held, in every API', async () => {
+  const { revision } = await kv.put('guarded', 'a');
+  const held: boolean[] = [];
+  current = async (_, next) => held.push((await next()).succeeded);
+  const putIfMatch = (tags: string): Promise<unknown> => {
+    const headers = { 'content-type': 'application/octet-stream', 'if-match': tags };
+    return fetch(`${server.clientUrl}/v1/kv/guarded`, { method: 'PUT', headers, body: 'a' });
+  };
+  for (const tags of [`"${revision + 1}"`, `"${revision + 1}", "${revision}"`]) await putIfMatch(tags);
+  for (const expected of ['b', 'a']) await kv.cas('guarded', expected, 'a');
+  for (const value of [base64('b'), base64('a')])
+    await http('POST', '/v3/kv/txn', { compare: [{ key: base64('guarded'), target: 'VALUE', value }] });
+  await kv.delete('missing');
+  expect(held).toEqual([false, true, false, true, false, true, true]);
+});
+
+describe("a call of etcd's API with several steps", () => {
+  it.each(['lock/lock', 'election/campaign'])('%s is decided once, before its first step', async (route) => {
+    const request = { name: base64(route) };
+    const leases = await kv.leases();
+    current = (call, next) => (call.operations.some(({ end }) => end) ? call.refuse('no ranges') : next());
+    expect((await http('POST', `/v3/${route}`, request)).status).toBe(403);
+    current = pass;
+    expect([await kv.count({ prefix: route }), await kv.leases()]).toEqual([0, leases]);
+    calls = [];
+    expect((await http('POST', `/v3/${route}`, request)).status).toBe(200);
+    expect(calls).toMatchObject([{ operations: [{ name: 'grant' }, { name: 'put' }, { name: 'get' }] }]);
+  });
+
+  it('a long range is shown once, with its result', async () => {
+    for (const key of 'abc') await kv.put(`long/${key}`, new Uint8Array(700_000));
+    const { revision } = await kv.put('long/d', '');
+    const results: unknown[] = [];
+    current = async (_, next) => results.push(await next());
+    const range = { key: base64('long/'), range_end: base64('long0') };
+    await (await http('POST', '/v3/kv/range', range)).text();
+    await (await http('POST', '/v3/kv/txn', { success: [{ request_range: range }] })).text();
+    expect(results).toEqual(Array(2).fill({ revision, succeeded: true }));
+  });
+
+  it.each(['watch', 'get'])('Observe is refused by a rule about %s', async (name) => {
+    await kv.put('observed/1', 'leader');
+    current = (call, next) => (call.name === name ? call.refuse('not that') : next());
+    const response = await http('POST', '/v3/election/observe', { name: base64('observed') });
+    expect(await firstChunk(response)).toContain('not that');
+  });
+});
+
+it('a decision that takes too long is an error that clients retry, in every API', async () => {
+  const slowOnce = new Set(['native', 'watched', 'http', 'lines', 'grpc', 'json', 'stream']);
+  current = (call, next) => (slowOnce.delete(call.keys[0] ?? '') ? never() : next());
+  const message = putRequest.encodeFramed({ key: Buffer.from('grpc') });
+  const json = async (response: Promise<Response>): Promise<unknown> => await (await response).json();
+  const answers = await Promise.all([
+    kv.append('native', 'once'),
+    kv.watch({ key: 'watched' }).ready().then(Boolean),
+    json(http('GET', '/v1/kv/http')),
+    sendLines(lines, [{ op: 'get', key: 'lines' }]),
+    grpcStatus(server.clientUrl, '/etcdserverpb.KV/Put', message),
+    json(http('POST', '/v3/kv/txn', { success: [{ request_put: { key: base64('json') } }] })),
+    http('POST', '/v3/watch', { create_request: { key: base64('stream') } }).then(firstChunk),
+  ]);
+  const [busy, unavailable] = [{ code: 'busy', retryable: true }, 14];
+  const failedStream = expect.stringMatching(/code":14/) as string;
+  expect(answers).toMatchObject([{}, true, busy, [busy], unavailable, { code: unavailable }, failedStream]);
+  expect((await kv.get('native'))?.text).toBe('once');
+  expect(warnings.map(({ code }) => code)).toEqual(Array(7).fill('interceptor_failed'));
+  expect(server.service.inFlight).toBe(0);
+});
+
+it('a server interceptor never begins in the context that one has set for another request', async () => {
+  const storage = new AsyncLocalStorage<string>();
+  const inherited: unknown[] = [];
+  current = (call, next) => {
+    inherited.push(storage.getStore());
+    storage.enterWith(call.keys.join());
+    return next();
+  };
+  await Promise.all([...'abcd'].map((key) => kv.put(key, '1')));
+  storage.disable();
+  expect(inherited).toEqual(Array(4).fill(undefined));
+});
+
 it('a server interceptor cannot change what is written, or what the next interceptor sees', async () => {
   current = (call, next) => {
     for (const { value, keyBytes } of call.operations)
@@ -134,6 +269,11 @@ describe('the start of a watch', () => {
     expect(await sendLines(lines, [{ op: 'watch', key: 'w' }])).toMatchObject([{ code: 'refused' }]);
     expect(await firstChunk(await http('POST', '/v3/watch', create))).toMatch(/"canceled":true.*no watch/);
     expect(calls.map(({ name, keys }) => `${name} ${keys.join()}`)).toEqual(Array(4).fill('watch w'));
+  });
+
+  it.each([{}, { since: 1 }, { initial: true }])('is not ready if it is refused: %o', async (options) => {
+    current = (call, next) => (call.name === 'watch' ? call.refuse('no watch') : next());
+    await expect(kv.watch({ key: 'w', ...options }).ready()).rejects.toMatchObject(REFUSED);
   });
 
   it('is shown to interceptors once, however often the server polls for changes', async () => {
@@ -167,6 +307,31 @@ it('a server interceptor sees administrative changes, and can refuse them', asyn
   ]);
 });
 
+it('a rule about removing members also stops a replacement', async () => {
+  current = (call, next) => (call.name === 'member-remove' ? call.refuse(`${call.subject} stays`) : next());
+  await expect(kv.members.replace('n1', '127.0.0.1:1')).rejects.toMatchObject(REFUSED);
+  expect(calls).toMatchObject([{ name: 'member-add' }, { name: 'member-remove', subject: 'n1' }]);
+});
+
+it("interceptors and the audit log name a new token's user, and the log marks a failed cas", async () => {
+  const subjects: unknown[] = [];
+  const records: AuditRecord[] = [];
+  const alone = await startAlone({
+    interceptors: [(call, next) => subjects.push(call.subject) && next()],
+    audit: { write: (record) => records.push(record) },
+  });
+  onTestFinished(() => alone.end());
+  await using client = await connect({ endpoints: alone.clientUrl, timeoutMs: 60_000 });
+  await client.access.setUser('ann', { roles: [] });
+  const { id } = await client.access.createToken('ann');
+  expect([subjects.at(-1), records.at(-1)?.parts]).toEqual([
+    'ann',
+    [{ do: 'add-token', name: id, user: 'ann' }],
+  ]);
+  for (const expected of ['other', null]) await client.cas('k', expected, '1');
+  expect(records.slice(-2).map(({ succeeded }) => succeeded)).toEqual([false, undefined]);
+});
+
 describe('a faulty interceptor', () => {
   const fault = (): never => {
     throw new Error('secret');
@@ -176,7 +341,6 @@ describe('a faulty interceptor', () => {
     ['throws', fault],
     ['rejects', () => Promise.resolve().then(fault)],
     ['returns before it calls next', (_, next) => void setImmediate(() => void next())],
-    ['hangs', never],
   ])('fails only its own request if it %s', async (name, faulty) => {
     current = (call, next) => (call.keys[0] === `bad ${name}` ? faulty : pass)(call, next);
     const [failed, later] = await Promise.allSettled([kv.put(`bad ${name}`, '1'), kv.put(name, '1')]);
@@ -231,6 +395,19 @@ describe('pipelined writes', () => {
     await Promise.all(values.map((value) => kv.append('one', value)));
     expect((await kv.get('one'))?.text).toBe(values.join(''));
   });
+});
+
+it('a pipelined read of the line protocol does not overtake an earlier one', async () => {
+  await kv.put('ordered', 'old');
+  const allow: (() => void)[] = [];
+  current = (call, next) =>
+    call.name === 'get' ? new Promise<void>((resolve) => allow.push(resolve)).then(next) : next();
+  const answers = sendLines(lines, Array(2).fill({ op: 'get', key: 'ordered' }) as object[]);
+  await until('both reads to wait', () => allow.length === 2);
+  allow[1]?.();
+  await kv.put('ordered', 'new');
+  allow[0]?.();
+  expect(await answers).toMatchObject([{ value: 'new' }, { value: 'new' }]);
 });
 
 it('interceptors run only on the node that receives a write, and see the user', async () => {

@@ -30,7 +30,7 @@ export const MAX_LEASES = 1_000_000;
  */
 const MAX_SCALED_LEASES = 8_000_000;
 /** Some limits grow with `maxTransactionKeys`. Up to this value of the setting, they keep their base values. */
-const BASE_KEYS = 50_000;
+export const BASE_KEYS = 50_000;
 
 /** The factor by which a higher `maxTransactionKeys` raises the other limits that bound how long a member can pause. */
 export function scaleOf({ maxTransactionKeys = 0 }: Pick<Settings, 'maxTransactionKeys'>): number {

@@ -11,6 +11,7 @@ import {
 } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 
+import { asObserved, type RequestContext } from '../request-context.ts';
 import type { OnChanges } from '../watch/watches.ts';
 import type { AccessGuard } from './access-guard.ts';
 import type { Caller } from './caller.ts';
@@ -37,6 +38,8 @@ export interface AuditRecord {
   readonly parts: readonly AuditedPart[];
   /** `ok`, or the code of the refusal. */
   readonly result: string;
+  /** Present if the conditions of a compare-and-set or a transaction did not hold. */
+  readonly succeeded?: false;
   readonly revision?: number;
 }
 
@@ -49,6 +52,7 @@ export interface AuditOptions {
 }
 
 const READS: ReadonlySet<string> = new Set(['get', 'query', 'watch']);
+const CONDITIONAL: ReadonlySet<string> = new Set(['cas', 'txn', 'query']);
 const DENIALS: ReadonlySet<string> = new Set(['unauthenticated', 'permission_denied']);
 
 /** The audit log: records each request with its user and result. */
@@ -65,9 +69,14 @@ export class Audit {
   }
 
   /** Wraps `respond` so that the reply is logged. */
-  follow(caller: Caller, encoded: Uint8Array, respond: (reply: Reply) => void): (reply: Reply) => void {
+  follow(
+    caller: Caller,
+    encoded: Uint8Array,
+    respond: (reply: Reply) => void,
+    context: Pick<RequestContext, 'succeededIn'> = {},
+  ): (reply: Reply) => void {
     return (reply) => {
-      this.#record(caller, encoded, reply);
+      this.#record(caller, encoded, asObserved(reply, context));
       respond(reply);
     };
   }
@@ -98,6 +107,7 @@ export class Audit {
       op,
       parts,
       result: reply.ok ? 'ok' : reply.refusal.code,
+      ...(reply.ok && !reply.answer.succeeded && CONDITIONAL.has(op) ? { succeeded: false } : {}),
       ...(reply.ok && reply.answer.revision > 0 ? { revision: reply.answer.revision } : {}),
     });
   }

@@ -122,10 +122,7 @@ export class Privileges {
 
   /** @internal Carries out the action `what` on `subject` within the server's interceptors, which may refuse it. */
   intercept<Value>(caller: Caller, what: string, subject: string, act: () => Promise<Value>): Promise<Value> {
-    // Mark the request as local, so that nothing here waits for a leader. A cluster without a leader must remain
-    // repairable.
-    const request = { caller, name: what, subject, operations: [], isLocal: true };
-    return this.interception?.around(request, act) ?? act();
+    return this.interception?.aroundAction(caller, what, subject, act) ?? act();
   }
 
   /**
@@ -156,7 +153,9 @@ export class Privileges {
 
   /** Changes users, roles or tokens if the caller is allowed to, both now and when the change is applied. */
   async request(caller: Caller, change: AccessChange): Promise<void> {
-    await this.intercept(caller, change.do, subjectOf(change), () => this.#request(caller, change));
+    // The id of a new token is random, and would tell a rule nothing.
+    const subject = change.do === 'add-token' ? change.user : subjectOf(change);
+    await this.intercept(caller, change.do, subject, () => this.#request(caller, change));
   }
 
   async #request(caller: Caller, change: AccessChange): Promise<void> {
@@ -203,11 +202,12 @@ export class Privileges {
   ): Promise<void> {
     const why = whyInvalid(change) ?? this.#whyUnsafe(change);
     const name = subjectOf(change);
+    const parts =
+      change.do === 'add-token' ? [{ do: change.do, name, user: change.user }] : partsOf(change.do, name);
     await settled((respond) => {
       if (why !== null) return respond({ ok: false, refusal: refusal('invalid_request', why) });
       const end: ReplyCallback = (reply) => {
-        if (caller !== null)
-          this.#options.audit?.note(caller, change.do, partsOf(change.do, name), reply.ok ? DONE : reply);
+        if (caller !== null) this.#options.audit?.note(caller, change.do, parts, reply.ok ? DONE : reply);
         respond(reply);
       };
       // The waits must come before the authorisation, because access control may be turned on meanwhile.

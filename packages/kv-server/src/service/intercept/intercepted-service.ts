@@ -1,26 +1,24 @@
-import { decodeCommand, WireError, type ErrorReply, type Request } from '@seaworthy/client/wire';
+import { decodeCommand, type ErrorReply } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core/internal';
 
 import type { ReplyCallback } from '../../util/reply-callback.ts';
 import type { Caller } from '../auth/caller.ts';
 import { NO_ANSWER } from '../auth/privileges.ts';
 import { DEFAULT_MAX_IN_FLIGHT, KvService } from '../kv-service.ts';
-import { CLIENT_GONE, refusal } from '../refusals.ts';
-import { requireCaller, type RequestContext } from '../request-context.ts';
+import { CLIENT_GONE, UNDECIDED } from '../refusals.ts';
+import { asObserved, requireCaller, type RequestContext } from '../request-context.ts';
 import type { KvServiceOptions } from '../service-options.ts';
 import type { WatchCursor } from '../watch/history-holds.ts';
 import type { OnChanges, OpenWatch } from '../watch/watches.ts';
+import { describeCommand } from './description.ts';
 import { Interception, type Intercepted, type InterceptionOptions } from './interception.ts';
-import type { ServerOperation } from './interceptor.ts';
-import { operationsOf } from './operations.ts';
-import { WriteOrder, type Turn } from './write-order.ts';
+import { RequestOrder, type Turn } from './request-order.ts';
 
-/** The description of a command that the interceptors see. */
-interface Shown extends Omit<Intercepted, 'proceed' | 'stop'> {
-  readonly isWrite: boolean;
+/** A command that has been admitted to the interceptors. */
+interface Shown extends Pick<Intercepted, 'description' | 'caller'> {
+  /** Ends the wait of the command, when it begins or is refused. */
+  readonly leave: () => void;
 }
-
-const READS: ReadonlySet<Request['op']> = new Set<Request['op']>(['get', 'query', 'watch']);
 
 /**
  * Creates the service of a server. Without interceptors, this is the plain `KvService`, which avoids the decoding and
@@ -35,34 +33,33 @@ export function createService(given: KvServiceOptions & InterceptionOptions): Kv
 class InterceptedService extends KvService {
   readonly #options: KvServiceOptions;
   readonly #interception: Interception;
-  /** The order of the writes of each connection. */
-  readonly #orders = new WeakMap<object, WriteOrder>();
+  /** The order of the requests of each connection. */
+  readonly #orders = new WeakMap<object, RequestOrder>();
   /**
    * The watches that the interceptors have allowed. A watch that is served by polls is shown to them only at its
    * first poll.
    */
   readonly #begunWatches = new WeakSet<WatchCursor>();
-  /** Requests that wait for their interceptors or for their turn. */
-  #waiting = 0;
 
   constructor(options: KvServiceOptions, interception: InterceptionOptions) {
     super(options);
     this.#options = options;
-    this.#interception = new Interception(interception, this.privileges, (why) => this.refused(why));
+    this.#interception = new Interception({ ...options, ...interception }, this);
     this.privileges.interception = this.#interception;
   }
 
   override get inFlight(): number {
-    return super.inFlight + this.#waiting;
+    return super.inFlight + this.#interception.waiting;
   }
 
-  override execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
+  override execute(given: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
+    // A request that waits must not keep the rest of its frame.
+    const encoded = this.#bypasses(context) ? given : owned(given);
     const shown = this.#show(encoded, context);
     if (shown === null) return super.execute(encoded, respond, context);
     if ('code' in shown) return this.#refuse(shown, encoded, respond, context);
-    this.#waiting++;
-    if (!shown.isWrite || context.isOrdered !== true)
-      return this.#intercept(shown, encoded, respond, context);
+    const isOrdered = shown.description.isWrite ? context.isOrdered : context.ordersReads;
+    if (isOrdered !== true) return this.#intercept(shown, encoded, respond, context);
     this.#orderOf(shown.caller).enter((turn) => this.#intercept(shown, encoded, respond, context, turn));
   }
 
@@ -78,11 +75,10 @@ class InterceptedService extends KvService {
     }
     let open: OpenWatch | null = null;
     let isEnded = false;
-    this.#waiting++;
     this.#interception.run({
       ...shown,
       proceed: (report) => {
-        this.#waiting--;
+        shown.leave();
         // Only the first report counts. If the watch is refused at its start, that refusal therefore takes precedence
         // over the success that is reported below.
         const follow: OnChanges = (reply, hasMore) => {
@@ -94,7 +90,7 @@ class InterceptedService extends KvService {
         if (isEnded) open?.end();
       },
       stop: (why) => {
-        this.#waiting--;
+        shown.leave();
         refuse(this.refused(why));
       },
     });
@@ -121,30 +117,26 @@ class InterceptedService extends KvService {
    */
   #show(encoded: Uint8Array, context: RequestContext): Shown | ErrorReply | null {
     const caller = requireCaller(context);
-    const { isIntercepted = false, retried, cursor, isWide = false, forwardWrites = false } = context;
-    const hasPassed =
-      isIntercepted ||
-      retried?.report !== undefined ||
-      (cursor !== undefined && this.#begunWatches.has(cursor));
-    if (caller === 'trusted' || hasPassed || this.#isClosed) return null;
-    let request: Request;
-    let operations: ServerOperation[];
-    try {
-      ({ request } = decodeCommand(encoded, this.limits));
-      operations = operationsOf(request, this.limits, isWide);
-    } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      return this.refused(refusal(error.code, error.message));
-    }
-    const [first] = operations;
-    if (first === undefined) return null;
-    const isWrite = !READS.has(request.op);
-    const isLocal = request.op === 'watch' || ('serializable' in request && request.serializable);
-    const name = operations.length === 1 ? first.name : 'transaction';
+    if (caller === 'trusted' || this.#bypasses(context)) return null;
+    const description = describeCommand(encoded, context.isWide ?? false, this.#options);
+    if (description === null) return null;
+    if ('code' in description) return this.refused(description);
     // If a follower redirects the client to the leader, the leader's interceptors will see the request, so this node's
     // interceptors do not.
-    const why = isWrite ? this.refuseUnread(0, 0, forwardWrites) : null;
-    return why ?? { name, operations, caller, isLocal, isWrite };
+    const why = description.isWrite ? this.refuseUnread(0, 0, context.forwardWrites ?? false) : null;
+    if (why !== null) return why;
+    const leave = this.#interception.admit(description);
+    return leave === null ? this.refused(UNDECIDED.tooMany) : { description, caller, leave };
+  }
+
+  #bypasses(context: RequestContext): boolean {
+    if (requireCaller(context) === 'trusted' || this.#isClosed) return true;
+    const { isIntercepted = false, retried, cursor } = context;
+    return (
+      isIntercepted ||
+      retried?.report !== undefined ||
+      (cursor !== undefined && this.#begunWatches.has(cursor))
+    );
   }
 
   /** Whether the plain service refuses every request at once. */
@@ -162,16 +154,17 @@ class InterceptedService extends KvService {
   ): void {
     const { retried, cursor, isCancelled } = context;
     const submit = (report: ReplyCallback, done?: () => void): void => {
-      this.#waiting--;
+      shown.leave();
       if (cursor !== undefined) this.#begunWatches.add(cursor);
       if (retried !== undefined) retried.report = report;
       const answer: ReplyCallback = (reply) => {
-        if (retried === undefined) report(reply);
+        if (retried === undefined) report(asObserved(reply, context));
         done?.();
         respond(reply);
       };
       // A request that has not begun by the client's deadline is not carried out.
-      if (turn === undefined && isCancelled?.() === true) answer({ ok: false, refusal: CLIENT_GONE });
+      const isCancellable = turn === undefined || !shown.description.isWrite;
+      if (isCancellable && isCancelled?.() === true) answer({ ok: false, refusal: CLIENT_GONE });
       else super.execute(encoded, answer, context);
     };
     this.#interception.run({
@@ -180,13 +173,13 @@ class InterceptedService extends KvService {
       stop: (why) => {
         turn?.leave();
         const end = (isApplied: boolean): void => {
-          this.#waiting--;
+          shown.leave();
           // If the write was already applied, executing it again only repeats the session's first answer, and writes
           // nothing.
           if (isApplied) super.execute(encoded, respond, context);
           else this.#refuse(this.refused(why), encoded, respond, context);
         };
-        const mayBeRetry = why.code === 'refused' && shown.isWrite && retried === undefined;
+        const mayBeRetry = why.code === 'refused' && shown.description.isWrite && retried === undefined;
         if (mayBeRetry) this.#findOutIfApplied(encoded, end);
         else end(false);
       },
@@ -204,7 +197,7 @@ class InterceptedService extends KvService {
     void this.privileges.catchUp().then(look, look);
   }
 
-  #orderOf(caller: Caller): WriteOrder {
+  #orderOf(caller: Caller): RequestOrder {
     // Identify the connection by its credit. A connection creates a new caller object for a login or a trace, but keeps
     // the same credit.
     const connection = caller.credit ?? caller;
@@ -212,7 +205,7 @@ class InterceptedService extends KvService {
     if (order === undefined)
       this.#orders.set(
         connection,
-        (order = new WriteOrder(this.#options.clock, (hand) => this.together(hand))),
+        (order = new RequestOrder(this.#options.clock, (hand) => this.together(hand))),
       );
     return order;
   }

@@ -1,5 +1,6 @@
 import { RaftError } from '@seaworthy/core';
 
+import type { CommandPart } from '../../machine/access/command-parts.ts';
 import type { Caller } from '../auth/caller.ts';
 
 /** One operation of a request. It has the same form in every API, and within a transaction. */
@@ -8,21 +9,7 @@ export interface ServerOperation {
    * Only `put`, `append` and `increment` change a value. `compare` is a condition, and `touch` is a put that keeps the
    * key's value. `grant`, `renew`, `revoke`, `lease` and `leases` concern leases.
    */
-  readonly name:
-    | 'get'
-    | 'watch'
-    | 'compare'
-    | 'put'
-    | 'append'
-    | 'increment'
-    | 'touch'
-    | 'delete'
-    | 'grant'
-    | 'renew'
-    | 'revoke'
-    | 'lease'
-    | 'leases'
-    | 'compact';
+  readonly name: CommandPart['name'];
   /** The key, or the first key of a range, as text. Bytes that are not UTF-8 appear as U+FFFD. */
   readonly key?: string;
   /** For a range, the first key after the range, or an empty string if the range has no end. */
@@ -46,15 +33,16 @@ export interface ServerOperation {
 /** A request, as it is shown to the interceptors on the node that receives it. */
 export interface ServerCall {
   /**
-   * The name of the request's operation if it has exactly one, and otherwise `transaction`. An administrative request
-   * has the same name as in the audit log, such as `set-user` or `member-remove`.
+   * The name of the request's action if it has exactly one and no condition, and otherwise `transaction`. An
+   * administrative request has the same name as in the audit log, such as `set-user` or `member-remove`.
    */
   readonly name: string;
-  /** The `key` of every operation that has one. */
+  /** The keys of the operations. */
   readonly keys: readonly string[];
   /**
    * All operations that the request may carry out. For a transaction, these are its conditions and the operations of
-   * both branches, at any depth.
+   * both branches, at any depth. A write whose answer reveals a stored value is followed by a `get`. The keys of a lease
+   * that is revoked or listed appear at the end, each as a `delete` or a `get`.
    */
   readonly operations: readonly ServerOperation[];
   /** For an administrative request, the user, role, token, member or alarm that it concerns, if any. */
@@ -74,12 +62,12 @@ export interface ServerCall {
 /**
  * Wraps a request after authentication and before anything is proposed. `next` runs the remaining interceptors and then
  * the request. It resolves with the store's revision, or with 0 for an administrative request and for the start of a
- * watch. If the request fails, `next` rejects with an error that has a `code`. Whatever the interceptor does after
- * `next` does not change the answer.
+ * watch. `succeeded` is false if the request's conditions did not hold. If the request fails, `next` rejects with an
+ * error that has a `code`. Whatever the interceptor does after `next` does not change the answer.
  */
 export type ServerInterceptor = (
   call: ServerCall,
-  next: () => Promise<{ readonly revision: number }>,
+  next: () => Promise<{ readonly revision: number; readonly succeeded: boolean }>,
 ) => unknown;
 
 /** Returns a copy of the option. Throws `invalid_argument` unless it is an array of functions. */

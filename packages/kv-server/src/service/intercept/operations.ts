@@ -1,51 +1,48 @@
 /*
- * Describes a command to interceptors. The description is decoded from the exact bytes that will be proposed. It is
- * frozen, and hands out only copies of those bytes, so every interceptor sees exactly what will be carried out.
+ * Turns the parts of a command into the operations that interceptors see. An operation is frozen, and hands out only
+ * copies of the bytes that will be proposed, so every interceptor sees exactly what will be carried out.
  */
-import {
-  decodeTransaction,
-  decodeWatch,
-  NATIVE_SHAPE,
-  WIDE_SHAPE,
-  type Action,
-  type KeyRange,
-  type Limits,
-  type Request,
-  type Transaction,
-} from '@seaworthy/client/wire';
+import type { KeyRange } from '@seaworthy/client/wire';
 
-import type { ServerOperation } from './interceptor.ts';
+import type { CommandPart } from '../../machine/access/command-parts.ts';
+import { keysOf, type Lease, type Leases } from '../../machine/leases/leases.ts';
+import type { ServerCall, ServerOperation } from './interceptor.ts';
 
-type Numbers = Pick<ServerOperation, 'by' | 'lease' | 'ttlMs' | 'revision'>;
+/** The fields of a call that grow with its request. */
+export type Operations = Pick<ServerCall, 'keys' | 'operations'>;
+
+/** The memory of an operation with its range and the views of its bytes, besides the text of its keys. */
+const OPERATION_BYTES = 448;
+/** A byte of a key can become a character of two bytes. The key of a lease is also copied. */
+const BYTES_PER_KEY_BYTE = 3;
 
 /** Keeps a byte order mark, which is part of the key. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 
 class Operation {
   readonly name: ServerOperation['name'];
-  readonly #range: KeyRange | null;
-  readonly #value: Uint8Array | null;
+  readonly #range: KeyRange | undefined;
+  readonly #value: Uint8Array | undefined;
 
-  constructor(
-    name: ServerOperation['name'],
-    range: KeyRange | null,
-    value: Uint8Array | null,
-    numbers: Numbers,
-  ) {
+  constructor({ name, range, value, by, ttlMs, lease = 0, revision }: Omit<CommandPart, 'rights'>) {
     this.name = name;
     this.#range = range;
     this.#value = value;
-    if (range !== null) Object.assign(this, { key: decoder.decode(range.key) });
-    if (range !== null && range.end !== null) Object.assign(this, { end: decoder.decode(range.end) });
-    Object.freeze(Object.assign(this, numbers));
+    if (range !== undefined) Object.assign(this, { key: decoder.decode(range.key) });
+    if (range !== undefined && range.end !== null) Object.assign(this, { end: decoder.decode(range.end) });
+    if (by !== undefined) Object.assign(this, { by });
+    if (ttlMs !== undefined) Object.assign(this, { ttlMs });
+    if (lease !== 0) Object.assign(this, { lease });
+    if (revision !== undefined) Object.assign(this, { revision });
+    Object.freeze(this);
   }
 
   get keyBytes(): Uint8Array | undefined {
-    return copyOf(this.#range?.key ?? null);
+    return copyOf(this.#range?.key);
   }
 
   get endBytes(): Uint8Array | undefined {
-    return copyOf(this.#range?.end ?? null);
+    return copyOf(this.#range?.end ?? undefined);
   }
 
   get value(): Uint8Array | undefined {
@@ -53,94 +50,58 @@ class Operation {
   }
 }
 
-/** An operation on a range. */
-export function onRange(name: ServerOperation['name'], range: KeyRange): ServerOperation {
-  return new Operation(name, range, null, {}) as ServerOperation;
-}
-
 /**
- * The operations of a request. The list is empty if the request only manages a session, asks for the revision, or is a
- * heartbeat. Throws a `WireError` if the request's body is invalid.
+ * Lists the operations of a command. What a part reads or deletes besides its main effect becomes an ordinary `get` or
+ * `delete`, so that a rule about those operations cannot be bypassed.
  */
-export function operationsOf(request: Request, limits: Limits, isWide: boolean): ServerOperation[] {
-  switch (request.op) {
-    case 'open-session':
-    case 'close-session':
-      return [];
-    case 'get':
-    case 'delete':
-      return [onKey(request.op, request.key)];
-    case 'put':
-    case 'append':
-      return [onKey(request.op, request.key, request.value)];
-    case 'cas':
-      return [onKey('compare', request.key), onKey('put', request.key, request.value)];
-    case 'txn':
-    case 'query':
-      return operationsIn(decodeTransaction(request.body, limits, isWide ? WIDE_SHAPE : NATIVE_SHAPE));
-    case 'watch': {
-      const { range, only, since, previous, stays = false } = decodeWatch(request.body, limits);
-      // Hide heartbeats from the interceptors. While the client library watches, it sends this poll twice a second, and
-      // repeats it immediately after a refusal.
-      const isOfKeyZero = range.end === null && range.key.length === 1 && range.key[0] === 0;
-      const isHeartbeat = isOfKeyZero && only === 'deletes' && since === 0 && !previous && !stays;
-      return isHeartbeat ? [] : [onRange('watch', range)];
-    }
+export function operationsOf(parts: readonly CommandPart[], leases: Leases): Operations {
+  const operations: ServerOperation[] = [];
+  const keys: string[] = [];
+  const add = (part: Omit<CommandPart, 'rights'>, isNewKey: boolean): void => {
+    const operation = new Operation(part) as ServerOperation;
+    operations.push(operation);
+    if (isNewKey && operation.key !== undefined) keys.push(operation.key);
+  };
+  for (const part of parts) {
+    add(part, true);
+    if (part.range !== undefined && revealsValue(part)) add({ name: 'get', range: part.range }, false);
   }
+  for (const [name, lease] of usedLeases(parts, leases))
+    for (const key of keysOf(lease)) add({ name, range: { key, end: null } }, true);
+  return { keys: Object.freeze(keys), operations: Object.freeze(operations) };
 }
 
-function operationsIn(transaction: Transaction): ServerOperation[] {
-  return [
-    ...transaction.if.map(({ range }) => onRange('compare', range)),
-    ...[...transaction.then, ...transaction.else].flatMap(describe),
-  ];
-}
-
-function describe(action: Action): ServerOperation | ServerOperation[] {
-  switch (action.do) {
-    case 'choose':
-      return operationsIn(action);
-    case 'get':
-    case 'delete':
-      return onRange(action.do, action.range);
-    case 'put':
-      return action.keeps?.value === true
-        ? onKey('touch', action.key, null, leaseOf(action))
-        : onKey('put', action.key, action.value, leaseOf(action));
-    case 'append':
-      return onKey('append', action.key, action.value);
-    case 'add':
-      return onKey('increment', action.key, null, { by: action.amount });
-    case 'grant':
-      return withoutKey('grant', { ttlMs: action.ttlMs, ...leaseOf(action) });
-    case 'renew':
-    case 'revoke':
-    case 'lease':
-      return withoutKey(action.do, leaseOf(action));
-    case 'leases':
-      return withoutKey('leases', {});
-    case 'compact':
-      return withoutKey('compact', { revision: action.revision });
+/** Estimates the memory of {@link operationsOf} without building the operations. */
+export function bytesOfOperations(parts: readonly CommandPart[], leases: Leases): number {
+  const bytesOf = (keyBytes: number): number => OPERATION_BYTES + BYTES_PER_KEY_BYTE * keyBytes;
+  let bytes = 0;
+  for (const part of parts) {
+    const { key, end } = part.range ?? {};
+    bytes += (revealsValue(part) ? 2 : 1) * bytesOf((key?.length ?? 0) + (end?.length ?? 0));
   }
+  for (const [, { keys }] of usedLeases(parts, leases)) for (const key of keys) bytes += bytesOf(key.length);
+  return bytes;
 }
 
-function onKey(
-  name: ServerOperation['name'],
-  key: Uint8Array,
-  value: Uint8Array | null = null,
-  numbers: Numbers = {},
-): ServerOperation {
-  return new Operation(name, { key, end: null }, value, numbers) as ServerOperation;
+/** Whether a part lists or deletes the keys of a lease. */
+export function usesLeasedKeys(part: CommandPart): part is CommandPart & { onLeasedKeys: 'get' | 'delete' } {
+  return part.onLeasedKeys === 'get' || part.onLeasedKeys === 'delete';
 }
 
-function withoutKey(name: ServerOperation['name'], numbers: Numbers): ServerOperation {
-  return new Operation(name, null, null, numbers) as ServerOperation;
+/** The existing leases whose keys the parts list or delete, without repetitions. */
+export function usedLeases(parts: readonly CommandPart[], leases: Leases): ['get' | 'delete', Lease][] {
+  const used = new Map<string, ['get' | 'delete', Lease]>();
+  for (const { onLeasedKeys, lease: id = 0 } of parts.filter(usesLeasedKeys)) {
+    const lease = leases.get(id);
+    if (lease !== undefined) used.set(`${onLeasedKeys} ${id}`, [onLeasedKeys, lease]);
+  }
+  return [...used.values()];
 }
 
-function leaseOf({ lease }: { readonly lease: number }): Numbers {
-  return lease === 0 ? {} : { lease };
+function revealsValue({ rights }: CommandPart): boolean {
+  return rights.includes('read') && rights.includes('write');
 }
 
-function copyOf(bytes: Uint8Array | null): Uint8Array | undefined {
-  return bytes === null ? undefined : new Uint8Array(bytes);
+function copyOf(bytes: Uint8Array | undefined): Uint8Array | undefined {
+  return bytes === undefined ? undefined : new Uint8Array(bytes);
 }

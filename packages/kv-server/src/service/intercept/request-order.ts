@@ -2,42 +2,42 @@ import type { Clock } from '@seaworthy/core';
 
 type Submit = (done: () => void) => void;
 
-/** A write's place in the order of its connection's writes. */
+/** A request's place in the order of its connection's requests. */
 export interface Turn {
-  /** Runs `submit` after the earlier writes. `submit` must call `done` when the write is answered. */
+  /** Runs `submit` after the earlier requests. `submit` must call `done` when the request is answered. */
   readonly take: (submit: Submit) => void;
-  /** Gives up the place, because the write was refused. */
+  /** Gives up the place, because the request was refused. */
   readonly leave: () => void;
 }
 
 interface Place {
   /**
-   * The function that submits the write. It is undefined while the interceptors decide, and null if they have refused
-   * the write.
+   * The function that submits the request. It is undefined while the interceptors decide, and null if they have refused
+   * the request.
    */
   submit?: Submit | null;
 }
 
 /**
- * Submits the writes of one connection in the order of their arrival, even if their interceptors take different amounts
- * of time. The service preserves the order only within a batch, because a later batch may take a faster lane. A write
+ * Submits the requests of one connection in the order of their arrival, even if their interceptors take different amounts
+ * of time. The service preserves the order only within a batch, because a later batch may take a faster lane. A request
  * that had to wait here therefore also waits until the previous batch has been answered.
  */
-export class WriteOrder {
+export class RequestOrder {
   readonly #clock: Clock;
   readonly #together: (hand: () => void) => void;
   readonly #places: Place[] = [];
   #unanswered = 0;
   #isFlushDue = false;
 
-  /** `together` calls its argument, and combines the writes that the argument submits into one batch. */
+  /** `together` calls its argument, and combines the requests that the argument submits into one batch. */
   constructor(clock: Clock, together: (hand: () => void) => void) {
     this.#clock = clock;
     this.#together = together;
   }
 
   /**
-   * Calls `decide` with the next place in the order. If no earlier write is waiting and the write is allowed
+   * Calls `decide` with the next place in the order. If no earlier request is waiting and the request is allowed
    * synchronously, it is submitted at once, as part of its original batch.
    */
   enter(decide: (turn: Turn) => void): void {
@@ -54,7 +54,7 @@ export class WriteOrder {
   }
 
   #submit({ submit }: Place): void {
-    if (submit === undefined) throw new Error('a write is submitted before its interceptors have decided');
+    if (submit === undefined) throw new Error('a request is submitted before its interceptors have decided');
     if (submit === null) return;
     this.#unanswered++;
     submit(() => {
