@@ -353,7 +353,10 @@ export class Client extends Keyspace {
           const open = this.#open;
           return new WatchCall({ open, timeoutMs: Infinity, signal, request, channel, since, onPage });
         }),
-      tryWatch: (body, options) => this.#tryWatch({ op: 'watch', body }, options),
+      tryWatch: (body, given) =>
+        this.#watching.probe(this.#channel, (at) =>
+          this.#newCall({ op: 'watch', body }, given, at, detached),
+        ),
       interception: interceptClient(this, this.#settings, this.#end.signal),
       timeoutMs,
       extensions,
@@ -367,25 +370,6 @@ export class Client extends Keyspace {
 
   get #channels(): readonly Channel[] {
     return [this.#channel, this.#renewals, ...this.#local.values(), ...this.#watching.channels];
-  }
-
-  async #tryWatch(request: Request, options: CallOptions): Promise<void> {
-    const ask = (channel: Channel): Promise<void> => {
-      const call = this.#newCall(request, options, channel, () => undefined);
-      channel.submit(call);
-      return call.promise;
-    };
-    // Check first, because a closed client must not create a channel.
-    this.#admit(options);
-    try {
-      await ask(this.#watching.next);
-    } catch (error) {
-      const isDenied =
-        isSeaworthyError(error) && ['permission_denied', 'unauthenticated'].includes(error.code);
-      if (!isDenied) throw error;
-      // A follower may not have applied a new permission yet, so the leader has the last word.
-      await ask(this.#channel);
-    }
   }
 
   async #renew(request: Request, options: CallOptions): Promise<Answer> {

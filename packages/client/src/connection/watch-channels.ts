@@ -1,3 +1,5 @@
+import { isSeaworthyError } from '../errors.ts';
+import type { Call } from './call.ts';
 import type { Channel } from './channel.ts';
 import type { WatchCall } from './watch-call.ts';
 
@@ -48,9 +50,22 @@ export class WatchChannels {
     return call;
   }
 
-  /** The channel that the next watch will use. */
-  get next(): Channel {
-    return this.#withRoom().channel;
+  /** Sends the short watch that `create` returns to the server that will serve the next watch. */
+  async probe(toLeader: Channel, create: (channel: Channel) => Call): Promise<void> {
+    const ask = (channel: Channel): Promise<unknown> => {
+      const call = create(channel);
+      channel.submit(call);
+      return call.promise;
+    };
+    try {
+      // A closed pool must not create a channel. The call fails on any channel then.
+      await ask(this.#isClosed ? toLeader : this.#withRoom().channel);
+    } catch (error) {
+      if (!isSeaworthyError(error) || !['permission_denied', 'unauthenticated'].includes(error.code))
+        throw error;
+      // A follower may not have applied a new permission yet, so the leader has the last word.
+      await ask(toLeader);
+    }
   }
 
   get channels(): readonly Channel[] {

@@ -242,8 +242,7 @@ export class KvService {
   execute(encoded: Uint8Array, respond: ReplyCallback, context: RequestContext): void {
     const caller = requireCaller(context);
     const client = caller === 'trusted' ? null : caller;
-    if (this.#audit !== null && client !== null)
-      respond = this.#audit.follow(client, encoded, respond, context);
+    if (client !== null) respond = this.#audit?.follow(client, encoded, respond, context) ?? respond;
     if (this.#tracer !== null) respond = this.#tracer.follow(client?.trace, encoded, respond);
     const closed = this.#whyClosed();
     if (closed !== null) return this.#refuse(respond, closed);
