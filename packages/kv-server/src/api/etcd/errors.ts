@@ -14,7 +14,7 @@ const TEXTS: Readonly<Partial<Record<ErrorCode, readonly [code: GrpcCode, text: 
   outcome_unknown: ['unavailable', 'request timed out'],
   busy: ['resourceExhausted', 'too many requests'],
   shutting_down: ['unavailable', 'server stopped'],
-  upgrade_incomplete: ['unavailable', 'not capable'],
+  upgrade_incomplete: ['failedPrecondition', 'not capable'],
   compacted: ['outOfRange', 'mvcc: required revision has been compacted'],
   future_revision: ['outOfRange', 'mvcc: required revision is a future revision'],
   lease_not_found: ['notFound', 'requested lease not found'],
@@ -57,12 +57,19 @@ export function codeOf(refusal: ErrorReply): ErrorCode {
   return refusal === AWAITS_ROOT || refusal === AWAITS_ACCESS ? 'upgrade_incomplete' : refusal.code;
 }
 
+/** Whether the same call may succeed soon, here or on another server. */
+export function isTemporary(error: unknown): boolean {
+  return (
+    error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'upgrade_incomplete')
+  );
+}
+
 /**
  * Rethrows the error of a call that has already changed the store. An error that would make the client repeat the
  * call is replaced by an unknown outcome.
  */
 export function failAfterChange(error: unknown): never {
-  const isRetryable = error instanceof GrpcError && (error.code === 'unavailable' || error.reason === 'busy');
+  const isRetryable = isTemporary(error) || (error instanceof GrpcError && error.reason === 'busy');
   throw isRetryable ? etcdError('unavailable', 'request timed out', 'outcome_unknown') : error;
 }
 

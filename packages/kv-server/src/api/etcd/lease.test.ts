@@ -2,7 +2,10 @@ import { expect, it, vi } from 'vitest';
 
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { notLeader } from '../../testing/fake-node.ts';
+import { only } from '../shared/store-calls.ts';
 import { grant, leaseMethods } from './lease.ts';
+import { putRequest } from './messages.ts';
+import { putAction } from './txn.ts';
 
 /** Sets up a keepalive stream and the leases 7 and 8, whose TTLs are 7 and 8 seconds. */
 async function setUp() {
@@ -25,6 +28,22 @@ it('a keepalive stream batches renewals that arrive together, and answers them a
   expect(node.proposals - before).toBe(2);
   expect(outgoing.send.mock.calls).toMatchObject(ids.map((ID) => [{ ID, TTL: ID === 9 ? 0 : ID }]));
   expect(outgoing.end).toHaveReturnedWith(ids.length);
+});
+
+it('a renewal is answered with a revision at which its lease still existed', async () => {
+  const { store, node, outgoing, incoming, respond, done } = await setUp();
+  const [key, value] = [Buffer.from('a'), Buffer.from('1')];
+  const put = putAction(putRequest.complete({ key, value, lease: 7 }));
+  const { revision } = await done(store.transact(only(put), ANONYMOUS));
+  node.held = true;
+  incoming.onMessage({ ID: 7 });
+  await respond();
+  const revoked = store.transact(only({ do: 'revoke', lease: 7 }), ANONYMOUS);
+  await respond();
+  node.release();
+  expect((await done(revoked)).revision).toBe(revision + 1);
+  await respond();
+  expect(outgoing.send.mock.calls).toMatchObject([[{ ID: 7, TTL: 7, header: store.header(revision) }]]);
 });
 
 it('a keepalive stream acknowledges no renewal that is not committed', async () => {

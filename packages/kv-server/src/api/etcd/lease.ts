@@ -12,10 +12,9 @@ import {
   type Outgoing,
 } from '../grpc/method.ts';
 import type { Int } from '../grpc/proto-writer.ts';
-import { GrpcError } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
 import { CallLists } from './call-lists.ts';
-import { etcdError } from './errors.ts';
+import { etcdError, isTemporary } from './errors.ts';
 import { RETRY_MS, TIMEOUT_MS } from './execution.ts';
 import { encodeLeaseId, isLeaseId, numberOfLease } from './lease-ids.ts';
 import * as messages from './messages.ts';
@@ -37,6 +36,12 @@ const MAX_WAITING = 4_096;
 const SHORT_LIST_BYTES = 65_536;
 
 type Lease = Extract<Outcome, { did: 'lease' }>;
+
+interface Renewal {
+  /** The revision at which the leases were renewed. At a later one they may have ended. */
+  readonly revision: number;
+  readonly leases: readonly Lease[];
+}
 
 /** The methods of `etcdserverpb.Lease`. */
 export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>> {
@@ -123,14 +128,10 @@ export async function grant(
 }
 
 /** Renews leases. A lease that does not exist or has expired is returned with a `ttlMs` of 0. */
-export async function renew(
-  store: EtcdStore,
-  ids: readonly Int[],
-  call: CallContext,
-): Promise<readonly Lease[]> {
+export async function renew(store: EtcdStore, ids: readonly Int[], call: CallContext): Promise<Renewal> {
   const actions = ids.map((id) => ({ do: 'renew', lease: knownOrNone(id) }) as const);
-  const { outcomes } = await store.transact(only(...actions), call);
-  return outcomes as readonly Lease[];
+  const { outcomes, revision } = await store.transact(only(...actions), call);
+  return { revision, leases: outcomes as readonly Lease[] };
 }
 
 /** Maps an invalid id to 0, which no lease has. */
@@ -182,9 +183,9 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
     this.#gathered = [];
     const before = this.#answered;
     this.#answered = this.#renew(ids, before).then(
-      async (leases) => {
+      async ({ revision, leases }) => {
         await before;
-        const header = this.#store.header();
+        const header = this.#store.header(revision);
         leases.forEach(({ ttlMs }, at) =>
           this.#outgoing.send({ header, ID: ids[at], TTL: secondsOf(ttlMs) }),
         );
@@ -200,7 +201,7 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
    * Renews the leases, and retries for long enough to outlast an election. Only the stream's oldest renewal polls
    * for a leader. The others wait for `before`, which resolves when the earlier renewals are answered.
    */
-  async #renew(ids: readonly Int[], before: Promise<void>): Promise<readonly Lease[]> {
+  async #renew(ids: readonly Int[], before: Promise<void>): Promise<Renewal> {
     const { clock, service } = this.#store;
     const endsAt = clock.monotonicNow() + this.#patienceMs;
     const mayWait = (): boolean => !this.#isOver && !service.stopping && clock.monotonicNow() < endsAt;
@@ -208,8 +209,7 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
       try {
         return await renew(this.#store, ids, this.#call);
       } catch (error) {
-        const isTransient = error instanceof GrpcError && error.code === 'unavailable';
-        if (!isTransient || !mayWait() || this.#waiting >= MAX_WAITING) throw error;
+        if (!isTemporary(error) || !mayWait() || this.#waiting >= MAX_WAITING) throw error;
         this.#waiting++;
         await (isFirst ? before : pause(clock, RETRY_MS));
         this.#waiting--;

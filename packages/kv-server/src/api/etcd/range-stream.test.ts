@@ -3,16 +3,16 @@ import { describe, expect, it, vi } from 'vitest';
 import type { Waiter } from '../../admission/semaphore.ts';
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import { only } from '../shared/store-calls.ts';
-import { rangeRequest, type RangeRequest, type RangeResponse } from './messages.ts';
+import { rangeRequest, TARGETS, type RangeRequest, type RangeResponse } from './messages.ts';
 import { rangeStream } from './range-stream.ts';
 
 describe('RangeStream', () => {
   /** Streams five keys with values of 600 KB each. Each page stays in `waiting` until the client reads it. */
-  async function setUpStream(more: Partial<RangeRequest> = {}) {
+  async function setUpStream(more: Partial<RangeRequest> = {}, keys = 'abcde') {
     const { store, done, respond } = virtualEtcd();
     const put = (key: string, value = Buffer.alloc(600_000)) =>
       done(store.execute({ op: 'put', key: Buffer.from(key), value }, ANONYMOUS));
-    for (const key of 'abcde') await put(key);
+    for (const key of keys) await put(key);
     const method = rangeStream(store);
     if (method.kind !== 'stream') throw new Error('expected a stream');
     const heard = {
@@ -66,6 +66,15 @@ describe('RangeStream', () => {
     expect(await read(9)).toMatchObject([{ keys: 'ab' }, { keys: 'c', count: 5, more: true }]);
   });
 
+  it.each([
+    [0, [{ keys: 'ba' }, { keys: 'cd' }, { keys: 'e', count: 5, more: false }]],
+    [1, [{ keys: 'b', count: 5, more: true }]],
+    [5, [{ keys: 'ba' }, { keys: 'cd' }, { keys: 'e', count: 5, more: false }]],
+  ])('sorts each page by a target without an order, with the limit %i', async (limit, pages) => {
+    const { read } = await setUpStream({ limit, sort_target: TARGETS.indexOf('MOD') }, 'bacde');
+    expect(await read(9)).toMatchObject(pages);
+  });
+
   it('fails if its revision is compacted meanwhile', async () => {
     const { store, done, put, heard, read } = await setUpStream();
     await read(1);
@@ -75,7 +84,7 @@ describe('RangeStream', () => {
     expect(heard.fail.mock.calls).toMatchObject([[{ code: 'outOfRange' }]]);
   });
 
-  it.each([{ sort_order: 2 }, { min_mod_revision: 3 }])(
+  it.each([{ sort_order: 2 }, { sort_order: 1, sort_target: 3 }, { min_mod_revision: 3 }])(
     'refuses %o as unimplemented, so that the client falls back to Range',
     async (more) => {
       await expect(setUpStream(more)).rejects.toMatchObject({ code: 'unimplemented' });

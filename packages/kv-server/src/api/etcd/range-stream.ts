@@ -16,6 +16,9 @@ import {
 import { isFiltered } from './range-order.ts';
 import { checkRange, RangePlan } from './range.ts';
 import { pastLogin, type EtcdStore } from './store.ts';
+import { nearestWhole } from './whole-number.ts';
+
+const NOTHING = new Uint8Array(0);
 
 /**
  * `KV.RangeStream` sends a range at one revision, with one page in each message. A page is read only when the
@@ -55,13 +58,17 @@ export function rangeStream(store: EtcdStore): StreamMethod {
 
 function checkStreamable(request: RangeRequest): void {
   checkRange(request);
-  if (request.sort_target !== 0 || request.sort_order === SORT.descend)
+  const { sort_order, sort_target } = request;
+  if (sort_order !== SORT.none && (sort_target !== 0 || sort_order !== SORT.ascend))
     throw new GrpcError('unimplemented', 'RangeStream does not support custom sort orders');
   if (isFiltered(request))
     throw new GrpcError('unimplemented', 'RangeStream does not support revision filters');
 }
 
-/** Only the last page has the header, `more` and `count`. `send` returns whether more pages are wanted. */
+/**
+ * Only the last page has the header, `more` and `count`. As in etcd, a sort target without an order sorts each page by
+ * itself. `send` returns whether more pages are wanted.
+ */
 async function sendPages(
   store: EtcdStore,
   request: RangeRequest,
@@ -73,7 +80,10 @@ async function sendPages(
     send(counted);
     return counted;
   }
-  const { action } = new RangePlan(store, request);
+  const plan = new RangePlan(store, request);
+  const { action } = plan;
+  // With a sort target, the plan reads one key beyond the limit.
+  const wanted = nearestWhole(request.limit) || Infinity;
   const later = { ...pastLogin(call), needsLeader: false };
   let header: Header | undefined;
   let { revision } = action;
@@ -86,13 +96,16 @@ async function sendPages(
     header ??= store.header(done.revision);
     revision ||= done.revision;
     const { items, next } = done.outcomes[0] as Extract<Outcome, { did: 'get' }>;
-    const kvs = items.map(store.keyValue);
+    const kvs = plan
+      .arranged(items)
+      .slice(0, wanted - count)
+      .map((item) => store.keyValue(request.keys_only ? { ...item, value: NOTHING } : item));
     count += items.length;
     if (next !== null && (action.limit === 0 || count < action.limit))
       return kvs.length === 0 || send({ kvs }) ? Buffer.from(next) : null;
     const rest = { ...request, revision: revision + 1, serializable: true, count_only: true };
     const left = next === null ? 0 : Number((await range(store, { ...rest, key: next }, later)).count ?? 0);
-    send({ header, kvs, more: left > 0, count: count + left });
+    send({ header, kvs, more: count + left > wanted, count: count + left });
     return null;
   };
   for (let key = await sendPage(action); key !== null;) {

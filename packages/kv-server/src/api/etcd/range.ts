@@ -92,7 +92,7 @@ export class RangePlan {
     const page = first as Got;
     const { items, count } =
       page.next === null
-        ? { items: this.#arranged(page.items), count: page.count }
+        ? { items: this.arranged(page.items), count: page.count }
         : await store.history.during(() => this.#complete(context, page));
     if (this.#request.count_only) return { count };
     const length = Math.min(items.length, this.#limit || Infinity);
@@ -108,8 +108,8 @@ export class RangePlan {
     return await keyValuesOf(context, items, items.length, false);
   }
 
-  /** Filters and sorts a range that fits into one page. */
-  #arranged(items: readonly KeyItem[]): readonly KeyItem[] {
+  /** Filters and sorts the keys of one page. */
+  arranged(items: readonly KeyItem[]): readonly KeyItem[] {
     if (!this.#isWhole && !this.#isSorted) return items;
     return items.filter(filterOf(this.#request) ?? (() => true)).sort(orderOf(this.#request).ofItems);
   }
@@ -121,7 +121,7 @@ export class RangePlan {
     if (want !== 'count' && (limit === 0 || page.items.length < limit))
       return await this.#list(context, this.#partsOf(context, range));
     const rest = this.#partsOf(context, restOf(this.action, page.next) as KeyRange);
-    return { items: this.#arranged(page.items), count: page.count + (await countOf(context, rest)) };
+    return { items: this.arranged(page.items), count: page.count + (await countOf(context, rest)) };
   }
 
   /**

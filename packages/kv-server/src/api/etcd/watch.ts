@@ -10,7 +10,7 @@ import type { Int } from '../grpc/proto-writer.ts';
 import { GrpcError, type GrpcCode } from '../grpc/status.ts';
 import { only, type Done } from '../shared/store-calls.ts';
 import { decideOnce, needsDecision, watchOf } from './decide-once.ts';
-import { errorOf, etcdError, keyTooLong } from './errors.ts';
+import { errorOf, etcdError, isTemporary, keyTooLong } from './errors.ts';
 import { watchResponse, type WatchCreate, type WatchRequest, type WatchResponse } from './messages.ts';
 import { OrderedAnswers } from './ordered-answers.ts';
 import { MAX_ANSWER_BYTES } from './range.ts';
@@ -175,6 +175,8 @@ export class WatchStream implements Incoming<WatchRequest> {
     watcher.release();
     if (this.#isOver) return;
     if (!(error instanceof GrpcError) || error.code === 'unavailable') return this.#outgoing.fail(error);
+    // The Go client resumes its watches only after `unavailable`.
+    if (isTemporary(error)) return this.#outgoing.fail(etcdError('unavailable', 'request timed out'));
     if (this.#watchers.get(watcher.id) === watcher) this.#watchers.delete(watcher.id);
     this.#sendRefusal(reasonOf(error));
   }
