@@ -1,3 +1,5 @@
+import { z } from 'zod';
+
 import { VERSION } from '../version.ts';
 
 /** A span that has ended. */
@@ -64,6 +66,31 @@ const TIMEOUT_MS = 5_000;
 
 const TRACES_PATH = '/v1/traces';
 
+/** The statuses after which OTLP asks for another attempt. It forbids one after any other. */
+const RETRYABLE: ReadonlySet<number> = new Set([429, 502, 503, 504]);
+const MAX_MESSAGE_LENGTH = 500;
+
+/** The collector did not take the spans, and they should be sent again. */
+export class CollectorUnavailable extends Error {
+  /** The `Retry-After` header, in seconds or as a date. */
+  readonly retryAfter: string | null;
+
+  constructor(message: string, retryAfter: string | null) {
+    super(message);
+    this.retryAfter = retryAfter;
+  }
+}
+
+/** The collector took the request, but rejected some of its spans or has a warning. */
+export class PartialSuccess extends Error {}
+
+const partialAnswer = z.object({
+  partialSuccess: z.object({
+    rejectedSpans: z.coerce.number().nullish(),
+    errorMessage: z.string().nullish(),
+  }),
+});
+
 /**
  * Returns a function that sends spans to a collector. `url` is the collector's base URL, such as
  * http://collector:4318/otlp, or its full URL for traces.
@@ -77,8 +104,20 @@ export function sendTo(url: string): (body: string) => Promise<void> {
   return async (body) => {
     const headers = { 'content-type': 'application/json' };
     const signal = AbortSignal.timeout(TIMEOUT_MS);
-    const response = await fetch(target, { method: 'POST', headers, body, signal });
-    await response.arrayBuffer();
-    if (!response.ok) throw new Error(`${shown} answers with status ${response.status}`);
+    const response = await fetch(target, { method: 'POST', headers, body, signal }).catch((error: Error) => {
+      const { message } = error.cause instanceof Error && error.cause.message !== '' ? error.cause : error;
+      throw new CollectorUnavailable(`${shown} does not answer: ${message}`, null);
+    });
+    // The status decides, so a body that is cut off or is not JSON does no harm.
+    const answer: unknown = await response.json().catch(() => null);
+    const failure = `${shown} answers with status ${response.status}`;
+    if (RETRYABLE.has(response.status))
+      throw new CollectorUnavailable(failure, response.headers.get('retry-after'));
+    if (!response.ok) throw new Error(failure);
+    const { rejectedSpans, errorMessage } = partialAnswer.safeParse(answer).data?.partialSuccess ?? {};
+    const reason = errorMessage ? `: ${JSON.stringify(errorMessage.slice(0, MAX_MESSAGE_LENGTH))}` : '';
+    if (rejectedSpans)
+      throw new PartialSuccess(`${shown} has rejected ${rejectedSpans} of the spans${reason}`);
+    if (reason !== '') throw new PartialSuccess(`${shown} has taken the spans with a warning${reason}`);
   };
 }

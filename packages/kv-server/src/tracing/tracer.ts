@@ -1,8 +1,8 @@
-import type { Cancel, Clock, Random } from '@seaworthy/core';
+import type { Clock, Random } from '@seaworthy/core';
 import { peekOperation, type Reply, type TraceContext } from '@seaworthy/client/wire';
-import { every } from '@seaworthy/replica/internal';
 
-import { otlpOf, type SpanRecord } from './otlp.ts';
+import type { SpanRecord } from './otlp.ts';
+import { SpanExporter } from './span-exporter.ts';
 
 export interface TracingOptions {
   /** The sampling ratio, from 0 to 1, for requests that are not part of a sampled trace. */
@@ -19,27 +19,19 @@ export interface TracerOptions extends TracingOptions {
   readonly onWarning: (message: string) => void;
 }
 
-const SEND_MS = 2_000;
-/** New spans are dropped while this many are unsent. */
-const MAX_WAITING = 8_192;
-const MAX_SENT = 1_024;
-
-/** Records spans for sampled requests, and exports them in batches. */
+/** Records spans for sampled requests. */
 export class Tracer {
   readonly #options: TracerOptions;
-  readonly #cancel: Cancel;
+  readonly #exporter: SpanExporter;
   /** Time of day at the monotonic time 0. */
   readonly #epochMs: number;
   readonly #contexts = new WeakMap<Uint8Array, TraceContext>();
-  #waiting: SpanRecord[] = [];
-  #isSending = false;
-  #hasFailed = false;
 
   constructor(options: TracerOptions) {
     this.#options = options;
     const { clock } = options;
     this.#epochMs = clock.wallNow() - clock.monotonicNow();
-    this.#cancel = every(clock, SEND_MS, () => void this.#send());
+    this.#exporter = new SpanExporter(options);
   }
 
   /**
@@ -85,30 +77,11 @@ export class Tracer {
   }
 
   async close(): Promise<void> {
-    this.#cancel();
-    await this.#send();
+    await this.#exporter.close();
   }
 
   #add({ since, ...span }: Omit<SpanRecord, 'beganAtMs' | 'endedAtMs'> & { readonly since: number }): void {
-    if (this.#waiting.length >= MAX_WAITING) return;
-    this.#waiting.push({ ...span, beganAtMs: this.#epochMs + since, endedAtMs: this.#epochMs + this.now });
-  }
-
-  async #send(): Promise<void> {
-    if (this.#isSending) return;
-    const { node, onWarning, send } = this.#options;
-    this.#isSending = true;
-    try {
-      while (this.#waiting.length > 0) {
-        await send(otlpOf(node, this.#waiting.splice(0, MAX_SENT)));
-        this.#hasFailed = false;
-      }
-    } catch (error) {
-      if (!this.#hasFailed) onWarning(`traces cannot be sent, and are dropped: ${(error as Error).message}`);
-      this.#hasFailed = true;
-    } finally {
-      this.#isSending = false;
-    }
+    this.#exporter.add({ ...span, beganAtMs: this.#epochMs + since, endedAtMs: this.#epochMs + this.now });
   }
 
   /** A random id that consists of `words` groups of 8 hexadecimal digits. It is never all zeros. */
