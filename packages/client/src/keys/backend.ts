@@ -29,8 +29,8 @@ export interface WatchHandle {
 export interface Backend {
   readonly transact: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
   /**
-   * Like `transact`, but for renewing a lease. The request does not wait behind long messages, and may take effect
-   * twice.
+   * Like `transact`, but for renewing a lease. The request does not wait behind long messages, records no span, and
+   * may take effect twice.
    */
   readonly renew: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
   readonly query: (body: Uint8Array, options: GetOptions) => Promise<Answer>;
@@ -62,6 +62,16 @@ export interface Backend {
    * cluster.
    */
   readonly cluster: () => AbortSignal;
+  /** The same primitives without spans. Absent if these record none. */
+  readonly untraced?: Backend | undefined;
+}
+
+/**
+ * The backend for work that outlasts the call that began it. Such work records no spans, because it inherits the
+ * caller's context, and would add to the caller's trace for ever.
+ */
+export function inBackground(backend: Backend): Backend {
+  return backend.untraced ?? backend;
 }
 
 export type TransactionPlan = PlainTransaction<Bytes>;

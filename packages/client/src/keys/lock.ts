@@ -5,7 +5,7 @@ import { abortAfter } from '../system/timeouts.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Condition, Encoding } from '../wire/index.ts';
 import { pinnedToScope } from '../wire/plain.ts';
-import { bodyOf, type Backend } from './backend.ts';
+import { bodyOf, inBackground, type Backend } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { withGrace } from './grace.ts';
 import { checkReleaseOptions, LEASE_RULES, Lease, type LeaseOptions, type ReleaseOptions } from './lease.ts';
@@ -127,7 +127,7 @@ export class Lock implements AsyncDisposable {
       }
       Lease.check(lease);
       const lock = new Lock(queue, own.key, own.token, lease);
-      void lock.#watchKey(backend, encoding);
+      void lock.#watchKey(inBackground(backend), encoding);
       return lock;
     } catch (error) {
       throw forCaller(lease.signal.aborted ? lease.signal.reason : error);

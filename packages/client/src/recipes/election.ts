@@ -1,13 +1,14 @@
-import { formatMs, SeaworthyError } from '../errors.ts';
+import { formatMs, isSeaworthyError, SeaworthyError } from '../errors.ts';
 import { valueBytes, type Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { checkLease, type LeaseOptions } from '../keys/lease.ts';
 import { holderOf } from '../keys/lock-holder.ts';
-import { untilChanged, type LockQueue } from '../keys/lock-queue.ts';
+import { isEntry, untilChanged, type LockQueue } from '../keys/lock-queue.ts';
 import { Lock } from '../keys/lock.ts';
 import { asItem } from '../keys/plain-item.ts';
 import { readRevision } from '../keys/read-range.ts';
 import { checkName, LEASE_TTL } from '../keys/validate.ts';
+import { Watch } from '../keys/watch.ts';
 import { checkCallOptions, type CallOptions } from '../options.ts';
 import { abortAfter } from '../system/timeouts.ts';
 import { ANY, optionsCheck } from '../system/check-options.ts';
@@ -90,12 +91,13 @@ export class Election {
   async leader(options: CallOptions = {}): Promise<Leader | null> {
     checkCallOptions('leader', options);
     const holder = await holderOf(this.#queue, options);
-    return holder && asItem({ ...holder, token: holder.createRevision });
+    return holder && asLeader(holder);
   }
 
   /**
-   * Yields the current leader, or null, and yields again whenever the leader or its value has changed. Short-lived
-   * states may be skipped. An earlier state can reappear only after a restore. The iteration survives outages and
+   * Yields the current leader, or null, and yields again whenever the leader or its value has changed. A short-lived
+   * leader may be skipped, but no value that a yielded leader proclaims later, unless the history has been compacted.
+   * An earlier state can reappear only after a restore. The iteration survives outages and
    * restores, and ends when `signal` is aborted or the client is closed.
    */
   observe(options: ObserveOptions = {}): AsyncGenerator<Leader | null, void, undefined> {
@@ -120,9 +122,9 @@ export class Election {
         const leader = await this.leader({ signal });
         if (last === undefined || !isSame(leader, last)) yield leader;
         last = leader;
-        const keys = leader === null ? { prefix: `${name}/` } : { key: leader.keyBytes };
-        const since = (leader?.revision ?? revision) + 1;
-        await untilChanged(backend, encoding, { ...keys, since, signal });
+        if (leader === null)
+          await untilChanged(backend, encoding, { prefix: `${name}/`, since: revision + 1, signal });
+        else for await (last of this.#proclamations(leader, signal)) yield last;
         retry = 0;
       } catch (error) {
         if (!isOver() && !cluster.aborted && !isTransient(error)) throw error;
@@ -132,6 +134,24 @@ export class Election {
       }
     }
   }
+
+  /** Yields each new state of the leader's key. Ends when the leader must be read again. */
+  async *#proclamations(leader: Leader, signal: AbortSignal): AsyncGenerator<Leader, void, undefined> {
+    const { backend, encoding } = this.#queue;
+    const options = { key: leader.keyBytes, since: leader.revision + 1, signal, maxSilenceMs: Infinity };
+    try {
+      for await (const { type, previous: _, ...item } of new Watch(backend, encoding, options)) {
+        if (type === 'delete' || !isEntry(this.#queue, item)) return;
+        yield asLeader(item);
+      }
+    } catch (error) {
+      if (!isSeaworthyError(error) || error.code !== 'compacted') throw error;
+    }
+  }
+}
+
+function asLeader(holder: KeyValue): Leader {
+  return asItem({ ...holder, token: holder.createRevision });
 }
 
 /** Compares the text too, because a new cluster that started empty reuses the same revisions. */

@@ -6,7 +6,7 @@ import {
   messageOf,
   SeaworthyError,
 } from '../errors.ts';
-import type { Backend } from '../keys/backend.ts';
+import { inBackground, type Backend } from '../keys/backend.ts';
 import type { Bytes } from '../keys/bytes.ts';
 import type { KeyValue } from '../keys/key-value.ts';
 import { keysIn, type RangeOptions } from '../keys/list.ts';
@@ -122,7 +122,7 @@ export class Mirror implements Iterable<KeyValue>, AsyncDisposable {
     prepare: Prepare | undefined,
   ) {
     this.#prepare = prepare;
-    this.#backend = backend;
+    this.#backend = inBackground(backend);
     this.#encoding = encoding;
     this.#options = { ...options, signal: this.signal };
     this.#maxLagMs = options.maxLagMs ?? MAX_LAG_MS;

@@ -6,7 +6,7 @@ import {
   messageOf,
   SeaworthyError,
 } from '../errors.ts';
-import { bodyOf, type Backend } from '../keys/backend.ts';
+import { bodyOf, inBackground, type Backend } from '../keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from '../keys/bytes.ts';
 import { withGrace } from '../keys/grace.ts';
 import type { KeyValue } from '../keys/key-value.ts';
@@ -55,7 +55,7 @@ const STABLE_MS = 5_000;
  */
 export class Registration implements AsyncDisposable {
   readonly key: string;
-  readonly #backend: Backend;
+  readonly #callersBackend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #keyBytes: Uint8Array;
   readonly #ttlMs: number | undefined;
@@ -75,7 +75,7 @@ export class Registration implements AsyncDisposable {
   readonly #loop: Promise<void>;
 
   private constructor(backend: Backend, encoding: Encoding<Bytes>, key: Bytes, value: Bytes, ttlMs?: number) {
-    this.#backend = backend;
+    this.#callersBackend = backend;
     this.#encoding = encoding;
     this.#keyBytes = new Uint8Array(keyBytes(key));
     this.key = textOf(this.#keyBytes);
@@ -182,6 +182,11 @@ export class Registration implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
+  }
+
+  /** The requests up to the first write belong to the call of `register`. */
+  get #backend(): Backend {
+    return this.#written === null ? this.#callersBackend : inBackground(this.#callersBackend);
   }
 
   #end(reason: unknown): void {

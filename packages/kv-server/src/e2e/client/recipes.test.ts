@@ -150,6 +150,22 @@ describe('an election', () => {
     expect((await last).done).toBe(true);
   });
 
+  it('shows an observer every value that the leader proclaims', async () => {
+    const election = kv.election('boss');
+    await using leadership = await election.campaign('first', LONG);
+    const observer = election.observe();
+    await observer.next();
+    for (const value of ['a', 'b', 'last']) await leadership.proclaim(value);
+    const seen: (string | undefined)[] = [];
+    for await (const leader of observer) {
+      seen.push(leader?.text);
+      if (leader?.text !== 'last') continue;
+      expect(leader).toEqual({ ...(await election.leader()), revision: leader.modRevision });
+      break;
+    }
+    expect(seen).toEqual(['a', 'b', 'last']);
+  });
+
   it('queues a candidate again if the candidate loses its place', async () => {
     const election = kv.election('boss');
     const first = await election.campaign('a', LONG);
