@@ -129,7 +129,7 @@ describe('a cluster of one node', () => {
 });
 
 describe('the nodes of a cluster of three', () => {
-  it('replicate writes and redirect clients to the leader', async () => {
+  it('replicate writes and redirect clients to the leader on request', async () => {
     await cluster.startThree();
     const leader = await cluster.leader();
     const follower = [...cluster.servers.values()].find((server) => server !== leader) as KvServer;
@@ -140,7 +140,7 @@ describe('the nodes of a cluster of three', () => {
       const response = await fetch(`${follower.clientUrl}/v1/kv/b`, {
         method: 'PUT',
         body: JSON.stringify({ value: '1' }),
-        headers: { 'content-type': 'application/json' },
+        headers: { 'content-type': 'application/json', 'seaworthy-pass-on': 'false' },
         redirect: 'manual',
       });
       return response.status === 307

@@ -218,7 +218,7 @@ describe('a server with TLS', () => {
         servers.set(id, server);
         // Once the node is ready, it has a leader, which shows that it can talk to the other nodes.
         await server.ready();
-        if (isOptional) expect([200, 307, 503]).toContain(await put(server.clientUrl));
+        if (isOptional) expect([200, 503, 504]).toContain(await put(server.clientUrl));
       }
   });
 });

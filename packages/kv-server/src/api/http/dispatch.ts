@@ -12,7 +12,7 @@ import {
 import type { Context } from 'hono';
 import type { z } from 'zod';
 
-import { callerOf, isOfAllowedOrigin, type Caller } from '../../service/auth/caller.ts';
+import { callerOf, type Caller } from '../../service/auth/caller.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { storedBytesIn } from '../../service/read.ts';
 import { isRefusal, refusal } from '../../service/refusals.ts';
@@ -92,12 +92,12 @@ export async function send(
 ): Promise<Answer> {
   // A redirect during a handover would lead to the node that is stopping.
   if (service.handoverGate.isClosed) await service.handoverGate.opened();
-  const forwardWrites = shouldForward(service, context);
+  const forwardWrites = shouldForward(context);
   const isCancelled = (): boolean => isClosed(context);
   holdForResponse(context, 0);
   return await new Promise<Answer>((resolve, reject) => {
     const respond = (reply: Reply): void => {
-      if (!reply.ok) return reject(redirected(reply.refusal, context.req.url));
+      if (!reply.ok) return reject(redirected(reply.refusal, context));
       holdForResponse(context, storedBytesIn(reply.answer));
       resolve(reply.answer);
     };
@@ -130,27 +130,22 @@ export function callerIn({ env, req }: Context): Caller {
 }
 
 /**
- * Whether a follower forwards a write to the leader instead of redirecting the client. The client's header decides if
- * it is present. Otherwise the write is forwarded if the client may be unable to follow a redirect safely.
+ * Whether a follower forwards a write to the leader. It redirects the client only on request, because most HTTP clients
+ * drop their credentials when they follow a redirect to another node.
  */
-function shouldForward(service: KvService, { env, req }: Context): boolean {
-  const header = req.header('seaworthy-pass-on');
-  if (header !== undefined && header !== 'true' && header !== 'false')
+function shouldForward({ req }: Context): boolean {
+  const header = req.header('seaworthy-pass-on') ?? 'true';
+  if (header !== 'true' && header !== 'false')
     throw new HttpError(
       'invalid_request',
       `expected true or false for Seaworthy-Pass-On, found ${JSON.stringify(header)}`,
     );
-  if (service.leads) return false;
-  if (header !== undefined) return header === 'true';
-  // After a redirect to another node, a browser drops the page's origin and its token.
-  const { incoming } = (env ?? {}) as Partial<HttpBindings>;
-  if (incoming !== undefined && isOfAllowedOrigin(incoming)) return true;
-  return !service.isAdvertised(req.header('host')) || isDowngrade(req.url, service.leaderUrl);
+  return header === 'true';
 }
 
 /** Whether a redirect would make a TLS client resend its request in plaintext. */
-function isDowngrade(url: string, leaderUrl: string | null): boolean {
-  return url.startsWith('https:') && leaderUrl?.startsWith('https:') === false;
+function isDowngrade(url: string, leaderUrl: string): boolean {
+  return url.startsWith('https:') && !leaderUrl.startsWith('https:');
 }
 
 /** Rejects with an {@link ApiError} unless the caller has root privileges. */
@@ -163,11 +158,13 @@ export function refused(thrown: unknown): never {
   throw isRefusal(thrown) ? apiErrorOf(thrown) : thrown;
 }
 
-/** Converts a refusal to an error; `not_leader` becomes a redirect if the leader's URL is known. */
-function redirected(refusal: ErrorReply, url: string): ApiError {
+/** Converts a refusal to an error; `not_leader` becomes a redirect if the client wants one and it is safe. */
+function redirected(refusal: ErrorReply, context: Context): ApiError {
+  const { url } = context.req;
   const { code, message, leaderUrl } = refusal;
   const error = apiErrorOf(refusal);
-  if (code !== 'not_leader' || leaderUrl === null || isDowngrade(url, leaderUrl)) return error;
+  if (code !== 'not_leader' || shouldForward(context)) return error;
+  if (leaderUrl === null || isDowngrade(url, leaderUrl)) return error;
   const { pathname, search } = new URL(url);
   const location = new URL(`${pathname}${search}`, leaderUrl).href;
   return new HttpError(code, message, { details: error.details, status: 307, headers: { location } });
@@ -192,9 +189,9 @@ export async function withBody(
   // A small request without a key may be a read-only transaction, which any node can serve.
   const refused =
     keyBytes > 0 || bytes > LARGE_VALUE_BYTES
-      ? service.refuseUnread(keyBytes, bytes, shouldForward(service, context))
+      ? service.refuseUnread(keyBytes, bytes, shouldForward(context))
       : null;
-  if (refused !== null) throw redirected(refused, req.url);
+  if (refused !== null) throw redirected(refused, context);
   const type = requireMediaType(req.raw, types);
   requireWhole(req.header('content-encoding'), req.header('content-range'));
   const { valueBytes, frameBytes } = service.limits;

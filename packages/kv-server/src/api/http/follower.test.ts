@@ -39,22 +39,17 @@ function setUp() {
 
 describe('a follower that receives HTTP requests', () => {
   it.each<[string, number, Record<string, string>]>([
-    ['its advertised address', 307, { host: 'n1:7400' }],
-    ['no address', 307, {}],
+    ['its advertised address', 200, { host: 'n1:7400' }],
     ['another host', 200, { host: 'localhost:7400' }],
-    ['another port', 200, { host: 'n1:9000' }],
-    ['its advertised address, with a wish', 200, { host: 'n1:7400', 'seaworthy-pass-on': 'true' }],
-    ['another host, with a wish', 307, { host: 'localhost:7400', 'seaworthy-pass-on': 'false' }],
+    ['a wish for forwarding', 200, { host: 'n1:7400', 'seaworthy-pass-on': 'true' }],
+    ['a wish for a redirect', 307, { host: 'localhost:7400', 'seaworthy-pass-on': 'false' }],
     ['a wish that it does not understand', 400, { 'seaworthy-pass-on': 'maybe' }],
-  ])(
-    'decides from the headers whether to redirect or forward a write: %s (status %i)',
-    async (_, status, headers) => {
-      const { append, machine } = setUp();
-      const response = await append(headers);
-      expect([response.status, machine.revision]).toEqual([status, status === 200 ? 1 : 0]);
-      if (status === 307) expect(response.headers.get('location')).toBe('http://n2:7400/v1/kv/a/append');
-    },
-  );
+  ])('forwards a write unless it is asked to redirect: %s (status %i)', async (_, status, headers) => {
+    const { append, machine } = setUp();
+    const response = await append(headers);
+    expect([response.status, machine.revision]).toEqual([status, status === 200 ? 1 : 0]);
+    if (status === 307) expect(response.headers.get('location')).toBe('http://n2:7400/v1/kv/a/append');
+  });
 
   it.each<[number, Record<string, string>]>([
     [200, {}],

@@ -2,7 +2,7 @@ import { ApiError, type ApiErrorCode } from '../shared/api-error.ts';
 
 export type HttpErrorCode = ApiErrorCode;
 
-/** The HTTP status for each error code. `not_leader` becomes a redirect instead if the leader's address is known. */
+/** The HTTP status for each error code. `not_leader` becomes a redirect instead if the client asks for one. */
 const STATUS: Readonly<Record<HttpErrorCode, number>> = {
   invalid_request: 400,
   unknown_operation: 400,

@@ -52,7 +52,12 @@ describe('a key with slashes in a path', () => {
     const { call, node } = setUp();
     node.raiseLevel();
     node.error = notLeader('n2');
-    const { headers } = await call('PUT', '/v1/kv//a/b?lease=5', { value: 'x' });
+    const { headers } = await call(
+      'PUT',
+      '/v1/kv//a/b?lease=5',
+      { value: 'x' },
+      { 'seaworthy-pass-on': 'false' },
+    );
     expect(headers.get('location')).toBe('http://two:7400/v1/kv//a/b?lease=5');
   });
 });

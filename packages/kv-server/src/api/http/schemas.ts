@@ -129,9 +129,8 @@ export const errorBody = z
 export const NOT_LEADER: RouteConfig['responses'] = {
   307: {
     description:
-      'Another node is the leader; see Location. If the `Host` header is not the advertised address of this node, ' +
-      'a redirect might not work, so the follower forwards the request instead. The header `Seaworthy-Pass-On`, ' +
-      '`true` or `false`, overrides this.',
+      'Another node is the leader; see Location. Only for a request with the header `Seaworthy-Pass-On: false`. ' +
+      'A follower forwards other writes to the leader.',
     content: { 'application/json': { schema: errorBody } },
   },
 };

@@ -91,14 +91,15 @@ it('the pipelined requests of one connection do not delay other clients', async 
 });
 
 describe('a request whose body is not worth reading', () => {
+  const REDIRECT = { 'seaworthy-pass-on': 'false' };
   const put = (apis: OpenApis, path = '/v1/kv/a', headers = {}): Peer =>
     new Peer(apis).begin('PUT', path, { ...RAW, 'content-length': MIB, ...headers });
 
   it.each<[string, RegExp, (apis: OpenApis) => Peer]>([
     [
-      'at a follower',
+      'at a follower that is asked to redirect',
       /^HTTP\/1\.1 307 .*location: http:\/\/n2:7400\/v1\/kv\/a\r\n/is,
-      (apis) => (apis.follow('n2'), put(apis)),
+      (apis) => (apis.follow('n2'), put(apis, '/v1/kv/a', REDIRECT)),
     ],
     [
       'of a key that is too long',
@@ -145,7 +146,9 @@ describe('a request whose body is not worth reading', () => {
     peer.socket.write('x');
     expect(await peer.answer()).toMatch(/"revision":1/);
     apis.follow('n2');
-    expect(await new Peer(apis).begin('PUT', '/v1/kv/a', expecting).answer()).toMatch(/^HTTP\/1\.1 307 /);
+    expect(await new Peer(apis).begin('PUT', '/v1/kv/a', { ...expecting, ...REDIRECT }).answer()).toMatch(
+      /^HTTP\/1\.1 307 /,
+    );
   });
 
   it('leaves the connection open if the body is short', async () => {

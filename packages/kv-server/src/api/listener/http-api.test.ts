@@ -248,11 +248,17 @@ describe('an invalid HTTP request', () => {
 });
 
 describe('the HTTP API, when Raft refuses a request,', () => {
-  it('redirects clients to the leader, and keeps their query', async () => {
+  it('redirects clients to the leader only on request, and keeps their query', async () => {
     const { call, node } = setUp();
     node.raiseLevel();
     node.error = notLeader('n2');
-    const answer = await call('GET', '/v1/kv/a%2Fb?encoding=base64');
+    expect(await call('GET', '/v1/kv/a')).toMatchObject({
+      status: 503,
+      body: { retryable: true, leader: 'n2' },
+    });
+    const answer = await call('GET', '/v1/kv/a%2Fb?encoding=base64', undefined, {
+      'seaworthy-pass-on': 'false',
+    });
     expect(answer).toMatchObject({
       status: 307,
       body: { code: 'not_leader', retryable: true, leader: 'n2', leaderUrl: 'http://two:7400' },

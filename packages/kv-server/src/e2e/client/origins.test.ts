@@ -118,14 +118,3 @@ describe('a server that allows another origin', () => {
     expect(refused).toHaveLength(3);
   });
 });
-
-it('a follower forwards the writes of an allowed origin, because its pages could not follow a redirect', async () => {
-  await using cluster = await startTestCluster({ nodes: 3, server: { allowedOrigins: ['*'] } });
-  const headers = { origin, 'content-type': 'application/octet-stream' };
-  for (const endpoint of cluster.endpoints) {
-    const put = (): Promise<Response> =>
-      fetch(`${endpoint}/v1/kv/a`, { method: 'PUT', headers, body: '1', redirect: 'manual' });
-    const { status } = await until('an answer', put, { accept: (response) => response.status < 500 });
-    expect(status).toBe(200);
-  }
-});

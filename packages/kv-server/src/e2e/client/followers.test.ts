@@ -1,0 +1,32 @@
+import { until } from '@seaworthy/test-support';
+import { expect, it } from 'vitest';
+
+import { startTestCluster } from '../../test-cluster/index.ts';
+
+it("every node takes the writes of a plain HTTP client with a token, and checks the user's rights", async () => {
+  await using cluster = await startTestCluster({ nodes: 3, accessControl: true });
+  const { token } = await cluster.createUser('app', [{ prefix: 'app/', access: 'readwrite' }]);
+  const json = (body: object) => ({ type: 'application/json', body: JSON.stringify(body) });
+  const requests = [
+    ['PUT', 'kv/app/a', json({ value: '1' }), 200],
+    ['PUT', 'kv/app/large', { type: 'application/octet-stream', body: 'x'.repeat(1_000_000) }, 200],
+    ['POST', 'txn', json({ then: [{ put: 'app/b', value: '1' }] }), 200],
+    ['POST', 'leases', json({ ttlMs: 60_000 }), 201],
+    ['POST', 'sessions', json({}), 201],
+    ['DELETE', 'kv?prefix=app/', json({}), 200],
+    ['PUT', 'kv/other', json({ value: '1' }), 403],
+  ] as const;
+  for (const endpoint of cluster.endpoints)
+    for (const [method, path, { type, body }, expected] of requests) {
+      const headers = { authorization: `Bearer ${token}`, 'content-type': type };
+      const send = async () => {
+        const response = await fetch(`${endpoint}/v1/${path}`, { method, headers, body });
+        await response.arrayBuffer();
+        return response;
+      };
+      const { status, redirected } = await until('an answer', send, {
+        accept: (found) => found.status < 500,
+      });
+      expect({ path, status, redirected }).toEqual({ path, status: expected, redirected: false });
+    }
+});
