@@ -22,7 +22,7 @@ import { heartbeat, WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
 import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { interceptClient } from './intercept/intercept-methods.ts';
-import { bodyOf, encodingOf, type Backend } from './keys/backend.ts';
+import { bodyOf, encodingOf, type Backend, type RequestOptions } from './keys/backend.ts';
 import { keyBytes, valueBytes, type Bytes } from './keys/bytes.ts';
 import { Keyspace } from './keys/keyspace.ts';
 import { checkExpiryOptions, remainderOf, type ExpiryOptions } from './keys/put-keys.ts';
@@ -324,9 +324,8 @@ export class Client extends Keyspace {
     request: Request,
     options: CallOptions,
     toResult: (answer: Answer) => Result,
-    isTraced = true,
   ): CallFor<Result> {
-    const call = this.#newCall(request, options, this.#channel, toResult, isTraced);
+    const call = this.#newCall(request, options, this.#channel, toResult);
     if (this.#settings.session) this.#sessions.submit(call);
     else this.#channel.submit(call);
     return call;
@@ -334,11 +333,19 @@ export class Client extends Keyspace {
 
   /** The primitives on which ranges, transactions, watches and leases are built. */
   #createBackend(): Backend {
-    const { ports, timeoutMs, extensions, tracer } = this.#settings;
+    const { ports, timeoutMs, extensions } = this.#settings;
     const { clock, random } = ports;
-    const backend: Backend = {
-      ...this.#requests(true),
+    return {
+      transact: (body, options) => promised(() => this.#write({ op: 'txn', body }, options, detached)),
       renew: (body, options) => this.#renew({ op: 'txn', body }, options),
+      query: (body, options) =>
+        promised(() => {
+          const serializable = isSerializable(options);
+          const channel = serializable ? this.#localChannel(options.endpoint) : this.#channel;
+          const call = this.#newCall({ op: 'query', body, serializable }, options, channel, detached);
+          channel.submit(call);
+          return call;
+        }),
       watch: (body, since, onPage, { signal }) =>
         this.#watching.begin((channel) => {
           this.#admit({ signal });
@@ -359,30 +366,6 @@ export class Client extends Keyspace {
       end: this.#end.signal,
       cluster: () => this.#cluster.signal,
     };
-    return tracer === undefined
-      ? backend
-      : { ...backend, untraced: { ...backend, ...this.#requests(false) } };
-  }
-
-  #requests(isTraced: boolean): Pick<Backend, 'transact' | 'query'> {
-    return {
-      transact: (body, options) =>
-        promised(() => this.#write({ op: 'txn', body }, options, detached, isTraced)),
-      query: (body, options) =>
-        promised(() => {
-          const serializable = isSerializable(options);
-          const channel = serializable ? this.#localChannel(options.endpoint) : this.#channel;
-          const call = this.#newCall(
-            { op: 'query', body, serializable },
-            options,
-            channel,
-            detached,
-            isTraced,
-          );
-          channel.submit(call);
-          return call;
-        }),
-    };
   }
 
   get #channels(): readonly Channel[] {
@@ -390,7 +373,7 @@ export class Client extends Keyspace {
   }
 
   async #renew(request: Request, options: CallOptions): Promise<Answer> {
-    const first = this.#write(request, options, detached, false);
+    const first = this.#write(request, options, detached);
     return (await hedge(this.#settings.ports.clock, this.#channel, first, () => {
       const channel = this.#renewals;
       const call = new Call({
@@ -423,17 +406,16 @@ export class Client extends Keyspace {
 
   #newCall<Result>(
     request: Request,
-    options: CallOptions,
+    options: RequestOptions,
     channel: Channel,
     toResult: (answer: Answer) => Result,
-    isTraced = true,
   ): CallFor<Result> {
     const timeoutMs = this.#admit(options);
-    const { signal } = options;
-    const { tracer } = this.#settings;
+    const { signal, isBackground } = options;
+    const tracer = isBackground === true ? undefined : this.#settings.tracer;
     const extensions = options.timeoutMs === undefined ? this.#settings.extensions : 0;
     const call = new Call({ open: this.#open, timeoutMs, extensions, signal, request, toResult, channel });
-    if (tracer !== undefined && isTraced) call.trace = traceCall(tracer, request.op, call.observe());
+    if (tracer !== undefined) call.trace = traceCall(tracer, request.op, call.observe());
     return call as CallFor<Result>;
   }
 

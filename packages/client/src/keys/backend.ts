@@ -25,15 +25,23 @@ export interface WatchHandle {
   stop(): void;
 }
 
+export interface RequestOptions extends CallOptions {
+  /**
+   * Whether the request belongs to work that outlasts the call that began it. Such a request records no span, because
+   * it inherits the caller's context, and would add to the caller's trace for ever.
+   */
+  readonly isBackground?: boolean;
+}
+
 /** The client's primitives on which ranges, transactions, watches, leases and locks are built. */
 export interface Backend {
-  readonly transact: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
+  readonly transact: (body: Uint8Array, options: RequestOptions) => Promise<Answer>;
   /**
-   * Like `transact`, but for renewing a lease. The request does not wait behind long messages, records no span, and
-   * may take effect twice.
+   * Like `transact`, but for renewing a lease. The request does not wait behind long messages, and may take effect
+   * twice.
    */
-  readonly renew: (body: Uint8Array, options: CallOptions) => Promise<Answer>;
-  readonly query: (body: Uint8Array, options: GetOptions) => Promise<Answer>;
+  readonly renew: (body: Uint8Array, options: RequestOptions) => Promise<Answer>;
+  readonly query: (body: Uint8Array, options: GetOptions & RequestOptions) => Promise<Answer>;
   /**
    * Begins a watch at revision `since`, on any server. `onPage` receives changes until the watch is
    * stopped, or fails.
@@ -62,16 +70,15 @@ export interface Backend {
    * cluster.
    */
   readonly cluster: () => AbortSignal;
-  /** The same primitives without spans. Absent if these record none. */
-  readonly untraced?: Backend | undefined;
 }
 
-/**
- * The backend for work that outlasts the call that began it. Such work records no spans, because it inherits the
- * caller's context, and would add to the caller's trace for ever.
- */
+/** A backend that marks its queries and transactions as background work. */
 export function inBackground(backend: Backend): Backend {
-  return backend.untraced ?? backend;
+  return {
+    ...backend,
+    transact: (body, options) => backend.transact(body, { ...options, isBackground: true }),
+    query: (body, options) => backend.query(body, { ...options, isBackground: true }),
+  };
 }
 
 export type TransactionPlan = PlainTransaction<Bytes>;

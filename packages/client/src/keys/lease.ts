@@ -4,7 +4,7 @@ import { callAborted, sleepUnlessAborted } from '../system/timeouts.ts';
 import { ANY, optionsCheck, type Rules } from '../system/check-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
 import type { Answer, Encoding } from '../wire/index.ts';
-import { bodyOf, inBackground, type Backend, type TransactionPlan } from './backend.ts';
+import { bodyOf, type Backend, type RequestOptions, type TransactionPlan } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { remainderOf } from './put-keys.ts';
 import { backOff, isTransient } from './retry.ts';
@@ -236,7 +236,7 @@ export class Lease implements AsyncDisposable {
 
   async #renew(options: CallOptions): Promise<void> {
     const sentAt = this.#backend.clock.monotonicNow();
-    const answer = await this.#transact({ renew: this.id }, options, inBackground(this.#backend));
+    const answer = await this.#transact({ renew: this.id }, { ...options, isBackground: true });
     if (onlyOutcome(answer, 'lease').ttlMs === 0) this.#isGone = true;
     else this.#endsAt = sentAt + this.ttlMs;
   }
@@ -248,10 +248,10 @@ export class Lease implements AsyncDisposable {
     void this.#revokeInBackground();
   }
 
-  async #revoke(options: CallOptions, backend = this.#backend): Promise<void> {
+  async #revoke(options: RequestOptions): Promise<void> {
     if (this.#isGone) return;
     try {
-      await this.#transact({ revoke: this.id }, options, backend);
+      await this.#transact({ revoke: this.id }, options);
     } catch (error) {
       if (!isSeaworthyError(error) || error.code !== 'lease_not_found') throw error;
     }
@@ -264,7 +264,7 @@ export class Lease implements AsyncDisposable {
     this.#isRevoking = true;
     for (let retry = 0; !this.#isGone; retry++) {
       try {
-        await this.#revoke({ timeoutMs: Infinity }, inBackground(this.#backend));
+        await this.#revoke({ timeoutMs: Infinity, isBackground: true });
       } catch (error) {
         if (!isTransient(error)) break;
         await backOff(this.#backend, retry, this.#replaced);
@@ -275,12 +275,11 @@ export class Lease implements AsyncDisposable {
 
   async #transact(
     action: NonNullable<TransactionPlan['then']>[number],
-    options: CallOptions,
-    backend: Backend,
+    options: RequestOptions,
   ): Promise<Answer> {
     const waiters = waiting.get(this.#backend);
     const isUrgent = waiters?.has(this) !== true || waiters.size <= MAX_URGENT_WAITERS;
-    const send = 'renew' in action && isUrgent ? backend.renew : backend.transact;
+    const send = 'renew' in action && isUrgent ? this.#backend.renew : this.#backend.transact;
     const { signal, unlink } = linkSignals(options.signal, this.#replaced);
     try {
       return await send(bodyOf({ then: [action] }, this.#encoding), { ...options, signal });

@@ -55,7 +55,8 @@ const STABLE_MS = 5_000;
  */
 export class Registration implements AsyncDisposable {
   readonly key: string;
-  readonly #callersBackend: Backend;
+  /** Marks the requests as background work from the first write on, when `register` has returned. */
+  #backend: Backend;
   readonly #encoding: Encoding<Bytes>;
   readonly #keyBytes: Uint8Array;
   readonly #ttlMs: number | undefined;
@@ -75,7 +76,7 @@ export class Registration implements AsyncDisposable {
   readonly #loop: Promise<void>;
 
   private constructor(backend: Backend, encoding: Encoding<Bytes>, key: Bytes, value: Bytes, ttlMs?: number) {
-    this.#callersBackend = backend;
+    this.#backend = backend;
     this.#encoding = encoding;
     this.#keyBytes = new Uint8Array(keyBytes(key));
     this.key = textOf(this.#keyBytes);
@@ -184,11 +185,6 @@ export class Registration implements AsyncDisposable {
     await this.close();
   }
 
-  /** The requests up to the first write belong to the call of `register`. */
-  get #backend(): Backend {
-    return this.#written === null ? this.#callersBackend : inBackground(this.#callersBackend);
-  }
-
   #end(reason: unknown): void {
     this.#registeredAt = null;
     this.#ended.abort(reason);
@@ -252,6 +248,7 @@ export class Registration implements AsyncDisposable {
     try {
       const { succeeded, revision } = await this.#backend.transact(bodyOf(plan, this.#encoding), { signal });
       if (!succeeded || signal.aborted) return;
+      if (this.#written === null) this.#backend = inBackground(this.#backend);
       this.#written = { value, revision, lease };
       this.#onRegistered(revision);
       for (const waiter of covered) waiter.resolve(true);

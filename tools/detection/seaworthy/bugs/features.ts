@@ -101,7 +101,7 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'deleted-lock-unnoticed',
     what: 'the holder of a lock does not watch its key',
     edits: [
-      { file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(backend, encoding);', replace: '' },
+      { file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(inBackground(backend), encoding);', replace: '' },
     ],
   },
   {
@@ -143,8 +143,13 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     edits: [
       {
         file: 'client/src/recipes/election.ts',
-        find: '(leader?.revision ?? revision) + 1',
-        replace: '(leader?.revision ?? revision) + 1_000_000',
+        find: 'since: revision + 1',
+        replace: 'since: revision + 1_000_000',
+      },
+      {
+        file: 'client/src/recipes/election.ts',
+        find: 'since: leader.revision + 1',
+        replace: 'since: leader.revision + 1_000_000',
       },
     ],
   },

@@ -10,7 +10,6 @@ import { WebSocket, type ClientOptions } from 'ws';
 
 import { createAuthority, createCertificate } from '../../commands/certs/certificate.ts';
 import { startAlone } from '../../testing/server-cluster.ts';
-import { startTestCluster } from '../../test-cluster/index.ts';
 
 const origin = 'https://app.example.com';
 
