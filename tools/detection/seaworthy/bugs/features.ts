@@ -101,7 +101,11 @@ const BUGS: readonly Omit<PlantedBug, 'precedent' | 'needsFeatures' | 'overrides
     id: 'deleted-lock-unnoticed',
     what: 'the holder of a lock does not watch its key',
     edits: [
-      { file: 'client/src/keys/lock.ts', find: 'void lock.#watchKey(inBackground(backend), encoding);', replace: '' },
+      {
+        file: 'client/src/keys/lock.ts',
+        find: 'void lock.#watchKey(inBackground(backend), encoding);',
+        replace: '',
+      },
     ],
   },
   {
