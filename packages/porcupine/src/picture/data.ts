@@ -114,7 +114,7 @@ export interface OrderData {
 export interface ViolationData {
   readonly kind: string;
   readonly sentence: string;
-  /** The indices of the operations that cannot be ordered. */
+  /** The indices of the operations that cannot be ordered, and of any others that the sentence names. */
   readonly operations: readonly number[];
   readonly culprit: number;
   readonly minimal: boolean;

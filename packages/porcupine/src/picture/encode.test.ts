@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { check, checkHistory } from '../check.ts';
 import { readHistory } from '../history/history.ts';
+import { builtInModels } from '../models/built-in.ts';
 import { kv } from '../models/register/kv.ts';
 import { ILLEGAL } from '../model.ts';
 import { encodePicture } from './encode.ts';
@@ -21,6 +22,22 @@ describe('the data of a picture', () => {
       expect(columns.types[columns.type[number]!]?.name).toBe(operation.input.f);
     }
     expect(columns.types.filter(({ readOnly }) => readOnly).map(({ name }) => name)).toEqual(['read']);
+  });
+
+  it.each([
+    ['queue', 'enqueue 7, enqueue 8, dequeue 8', ['enqueue 7', 'enqueue 8', 'dequeue -> 8']],
+    ['stack', 'push 7, push 8, pop 7', ['push 7', 'push 8', 'pop -> 7']],
+    ['register', 'write 1, write 2 fail, read 2', ['write 2 -> failed', 'read -> 2']],
+  ])('marks and labels each operation that the sentence about a %s names', (name, steps, marked) => {
+    const events = steps.split(', ').flatMap((step, process) => {
+      const [f, value, type = 'ok'] = step.split(' ');
+      return ['invoke', type].map((each) => ({ process, type: each, f, value: Number(value) }));
+    });
+    const model = builtInModels.get(name)!;
+    const history = readHistory(events, model);
+    const { partitions, operations } = encodePicture(history, checkHistory(history, model), { model });
+    const textOf = (number: number) => operations.texts[operations.text[number]!];
+    expect(partitions[0]!.violation!.operations.map(textOf)).toEqual(marked);
   });
 
   it('includes each state along the linearization of a valid history', () => {

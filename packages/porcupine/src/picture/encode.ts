@@ -1,6 +1,7 @@
 import { describeOperation } from '../explain/describe.ts';
 import { inferOutcomes } from '../explain/infer.ts';
 import type { Inference } from '../explain/infer.ts';
+import { namedIn } from '../explain/reasons/words.ts';
 import type { TrialLimits } from '../explain/trial.ts';
 import type { History } from '../history/history.ts';
 import type { Model } from '../model.ts';
@@ -10,7 +11,7 @@ import { encodeAnnotations } from './annotations.ts';
 import type { Annotation } from './annotations.ts';
 import { Clock } from './clock.ts';
 import { outcomes } from './data.ts';
-import type { OperationColumns, OperationType, Outcome, PictureData } from './data.ts';
+import type { OperationColumns, OperationType, Outcome, PartitionData, PictureData } from './data.ts';
 import { annotateNemesis } from './nemesis.ts';
 import { OrderEncoder } from './encode-orders.ts';
 import { clip, Words } from './words.ts';
@@ -66,7 +67,9 @@ export function encodePicture<S, I, O>(
   const failed = isHistory(source) ? source.failed : [];
   const drawn = collect(result, model, failed);
   const encoder = new OrderEncoder(model, numberOperations(drawn), limits);
-  const partitions = result.partitions.map((partition, i) => encoder.encode(partition, i));
+  const partitions = result.partitions.map((partition, i) =>
+    withNamed(encoder.encode(partition, i), i, drawn),
+  );
   const inferences =
     options.inferences ??
     inferOutcomes(result, model, { timeLimit: Math.max(0, limits.deadline - now()), memoryLimit });
@@ -121,6 +124,35 @@ function numberOperations<I, O>(drawn: readonly Drawn<I, O>[]): (partition: numb
   };
 }
 
+/**
+ * Adds the operations that the sentence of a violation names to those that are marked. The smallest proof leaves some
+ * of them out, such as the write of the value that was read, but a reader looks for each one.
+ */
+function withNamed<I, O>(
+  data: PartitionData,
+  partition: number,
+  drawn: readonly Drawn<I, O>[],
+): PartitionData {
+  const { violation } = data;
+  if (violation === null) return data;
+  const marked = new Set(violation.operations);
+  for (const { process, call } of namedIn(violation.sentence)) {
+    const isNamed = (one: Drawn<I, O>): boolean =>
+      one.partition === partition && one.operation.process === process && one.operation.call === call;
+    // The dequeues of one drain have the same name, so one that is marked already takes precedence.
+    if (violation.operations.some((number) => isNamed(drawn[number]!))) continue;
+    const number = drawn.findIndex(isNamed);
+    if (number >= 0) marked.add(number);
+  }
+  return { ...data, violation: { ...violation, operations: [...marked].sort((a, b) => a - b) } };
+}
+
+/** A model describes a failed operation like one of unknown outcome, because neither has an output. */
+function describeDrawn<S, I, O>(model: Model<S, I, O>, { operation, outcome }: Drawn<I, O>): string {
+  const text = describeOperation(model, operation);
+  return outcome === 'fail' ? `${text.replace(/ -> unknown$/, '')} -> failed` : text;
+}
+
 function pointsOf<I, O>(drawn: readonly Drawn<I, O>[]): number[] {
   const points = new Set<number>();
   for (const { operation } of drawn) points.add(operation.call).add(operation.return);
@@ -136,7 +168,7 @@ function encodeOperations<S, I, O>(
 ): OperationColumns {
   const texts = new Words();
   const types = new Words();
-  const words = drawn.map(({ operation }) => clip(describeOperation(model, operation)));
+  const words = drawn.map((one) => clip(describeDrawn(model, one)));
   const typed = drawn.map(({ operation }, i) => types.number(clip(typeOf(operation.input, words[i]!))));
   const acting = new Set([...changing].map((number) => typed[number]));
   const inferred: Record<number, Inference> = {};

@@ -2,7 +2,7 @@ import type { Reason, Violation } from '../../model.ts';
 import type { Value } from '../../values/cell.ts';
 import { describeValue } from '../../values/words.ts';
 import type { Operation } from '../../operation.ts';
-import { isBefore, mayPrecede, nameOperation, onKey } from './words.ts';
+import { isBefore, lostOrStale, mayPrecede, nameOperation, onKey } from './words.ts';
 
 /** A queue or a stack: elements are put in and taken out. */
 export interface Collection<I, O> {
@@ -90,7 +90,7 @@ function notEmpty<I, O>(collection: Collection<I, O>, { key, core, operations }:
       const sentence =
         `${nameTaking(collection, taking)}${onKey(key)} found the ${collection.name} empty, but ` +
         `it began after ${namePutting(collection, putting)} had finished, and nothing had removed ${describeValue(value)}`;
-      return { kind: 'lost-element', sentence };
+      return { kind: lostOrStale('lost-element', taking, takers, () => true), sentence };
     }
   }
   return undefined;

@@ -9,13 +9,14 @@ import { builtInModels } from '../../models/built-in.ts';
  */
 function explainText(model: string, text: string): { kind: string; sentence: string } {
   const events: object[] = [];
+  const keyed = model === 'kv' ? { key: 'k' } : {};
   for (const group of text.split(';')) {
     const operations = group.split('|').map((each) => {
       const [, process, f, value, answer] = /^(\d+) ([\w]+)(?: ([^->\s]+))?(?: -> (.+))?$/.exec(each.trim())!;
       return { process: Number(process), f, value: parse(value), answer: parse(answer) };
     });
     for (const { process, f, value } of operations) {
-      events.push({ process, type: 'invoke', f, ...(value === undefined ? {} : { value }) });
+      events.push({ process, type: 'invoke', f, ...keyed, ...(value === undefined ? {} : { value }) });
     }
     for (const { process, f, value, answer } of operations) {
       if (answer === 'unknown') events.push({ process, type: 'info', f });
@@ -34,6 +35,18 @@ function parse(text: string | undefined): unknown {
   if (text === undefined || text === 'unknown' || text === 'failed') return text;
   return JSON.parse(text);
 }
+
+it.each([
+  ['register', '1 write 7; 2 read -> null', '3 read -> 7', 'lost-write'],
+  ['kv', '1 append "a"; 2 get -> null', '3 get -> "a"', 'lost-append'],
+  ['list-append', '1 append 7; 2 read -> []', '3 read -> [7]', 'lost-append'],
+  ['set', '1 add 7; 2 read -> []', '3 read -> [7]', 'lost-update'],
+  ['counter', '1 add 7; 2 read -> 0', '3 read -> 7', 'lost-update'],
+  ['queue', '1 enqueue 7; 2 dequeue -> null', '3 dequeue -> 7', 'lost-element'],
+])('an update of a %s is not called lost if a later operation sees it', (model, missed, later, lost) => {
+  expect(explainText(model, missed).kind).toBe(lost);
+  expect(explainText(model, `${missed}; ${later}`).kind).toBe('stale-read');
+});
 
 describe('the explanation gives the kind of violation and a sentence, for this model and history', () => {
   it.each([

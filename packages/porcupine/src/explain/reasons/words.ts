@@ -9,6 +9,27 @@ export function nameOperation({ process, call, return: end }: Timed, noun: strin
   return `process ${process}'s ${noun} (index ${interval})`;
 }
 
+/** The process and the call of each operation that {@link nameOperation} has named in a sentence. */
+export function namedIn(sentence: string): Pick<Timed, 'process' | 'call'>[] {
+  return [...sentence.matchAll(/process (\S+)'s .*?\(index ([^\s–,]+)/g)].map(([, process, call]) => ({
+    process: Number(process),
+    call: Number(call),
+  }));
+}
+
+/**
+ * The kind of a violation in which `witness` missed an update. If a later operation `shows` that the update is still
+ * there, nothing was lost.
+ */
+export function lostOrStale<T extends Timed>(
+  lost: string,
+  witness: T,
+  operations: readonly T[],
+  shows: (later: T) => boolean,
+): string {
+  return operations.some((later) => isBefore(witness, later) && shows(later)) ? 'stale-read' : lost;
+}
+
 export function onKey(key: PartitionKey): string {
   return key === null ? '' : ` on key ${key}`;
 }

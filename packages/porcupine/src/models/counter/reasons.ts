@@ -1,7 +1,7 @@
 import type { Reason, Violation } from '../../model.ts';
 import type { CounterInput, CounterOutput } from './operations.ts';
 import type { Operation } from '../../operation.ts';
-import { isBefore, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
+import { isBefore, lostOrStale, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
 
 type CounterViolation = Violation<CounterInput, CounterOutput>;
 type CounterOperation = Operation<CounterInput, CounterOutput>;
@@ -28,7 +28,11 @@ function outOfRange({ key, operations }: CounterViolation, read: CounterOperatio
   const claim = `${nameRead(read)}${onKey(key)} returned ${seen}`;
   if (seen < least) {
     const sentence = `${claim}, but the counter must have been at least ${least} by then`;
-    return { kind: 'lost-update', sentence };
+    // Only the last read is tested, because each test goes through all operations.
+    const last = operations.findLast(({ input, output }) => input.f === 'read' && output !== undefined);
+    const lacksNothing = (later: CounterOperation) =>
+      later === last && later.output! >= range(operations, later).least;
+    return { kind: lostOrStale('lost-update', read, operations, lacksNothing), sentence };
   }
   if (seen > most) {
     const sentence = `${claim}, but the counter can have been at most ${most} by then`;

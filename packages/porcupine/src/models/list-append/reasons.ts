@@ -3,7 +3,7 @@ import type { Value } from '../../values/cell.ts';
 import type { ListInput, ListOutput } from './operations.ts';
 import { describeValue, describeValues } from '../../values/words.ts';
 import type { Operation } from '../../operation.ts';
-import { isBefore, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
+import { isBefore, lostOrStale, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
 
 type ListViolation = Violation<ListInput, ListOutput>;
 type ListOperation = Operation<ListInput, ListOutput>;
@@ -64,7 +64,7 @@ function tooOften({ key, appends }: Case, read: ListOperation): Reason | undefin
   return undefined;
 }
 
-function missing({ key, appends }: Case, read: ListOperation): Reason | undefined {
+function missing({ key, appends, operations }: Case, read: ListOperation): Reason | undefined {
   const seen = countValues(valuesOf(read));
   for (const [value, sources] of appends) {
     const certain = sources.filter((append) => isBefore(append, read));
@@ -73,7 +73,9 @@ function missing({ key, appends }: Case, read: ListOperation): Reason | undefine
     const sentence =
       `${nameRead(read)}${onKey(key)} returned ${show(read)}, but it began after ${nameAppend(append)} ` +
       'had finished, and the appended value is missing';
-    return { kind: 'lost-append', sentence };
+    const hasIt = (later: ListOperation) =>
+      isRead(later) && valuesOf(later).filter((each) => each === value).length >= certain.length;
+    return { kind: lostOrStale('lost-append', read, operations, hasIt), sentence };
   }
   return undefined;
 }

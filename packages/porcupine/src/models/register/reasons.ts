@@ -1,3 +1,4 @@
+import { lostOrStale } from '../../explain/reasons/words.ts';
 import type { Reason, Violation } from '../../model.ts';
 import { isRefused, neededState } from '../../values/cell.ts';
 import type { CellInput, CellOutput, CellState, Value } from '../../values/cell.ts';
@@ -88,16 +89,21 @@ function wrongRefusal({ key, culprit }: CellViolation, others: readonly CellOper
   return { kind: 'wrong-refusal', sentence };
 }
 
-function lostAppend({ key, culprit }: CellViolation, others: readonly CellOperation[]): Reason | undefined {
+function lostAppend(
+  { key, culprit, operations }: CellViolation,
+  others: readonly CellOperation[],
+): Reason | undefined {
   const [append] = others;
   const seen = neededState(culprit.input, culprit.output);
   if (others.length !== 1 || append?.input.f !== 'append' || seen === undefined) return undefined;
-  if (append.return >= culprit.call || String(seen ?? '').includes(String(append.input.value)))
-    return undefined;
+  const appended = String(append.input.value);
+  const hasIt = ({ input, output }: CellOperation) =>
+    String(neededState(input, output) ?? '').includes(appended);
+  if (append.return >= culprit.call || hasIt(culprit)) return undefined;
   const sentence =
     `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}, ` +
     `but it began after ${nameOperation(append)} had finished, and the appended value is missing`;
-  return { kind: 'lost-append', sentence };
+  return { kind: lostOrStale('lost-append', culprit, operations, hasIt), sentence };
 }
 
 /** Finds two reads that show different sequences of appends: neither value is a prefix of the other. */
@@ -114,7 +120,10 @@ function divergingReads({ key, core }: CellViolation): Reason | undefined {
 }
 
 /** Recognizes a stale read: the culprit saw a value that had already been replaced. */
-function staleRead({ key, culprit }: CellViolation, others: readonly CellOperation[]): Reason | undefined {
+function staleRead(
+  { key, culprit, operations }: CellViolation,
+  others: readonly CellOperation[],
+): Reason | undefined {
   const seen = neededState(culprit.input, culprit.output);
   if (seen === undefined) return undefined;
   const sources = others.filter((other) => writes(other, seen));
@@ -131,7 +140,10 @@ function staleRead({ key, culprit }: CellViolation, others: readonly CellOperati
   const sentence =
     `${nameOperation(culprit)}${onKey(key)} ${sight(culprit)}, ` +
     `but it began after ${nameOperation(witness)} ${did}, and ${again}`;
-  return { kind: seen === null ? 'lost-write' : 'stale-read', sentence };
+  // Once the key has a value again, the history cannot show that the write was lost.
+  const findsValue = ({ input, output }: CellOperation) => (neededState(input, output) ?? null) !== null;
+  const kind = seen === null ? lostOrStale('lost-write', culprit, operations, findsValue) : 'stale-read';
+  return { kind, sentence };
 }
 
 /** Whether the operation, if it takes effect, can leave this value in the register. */

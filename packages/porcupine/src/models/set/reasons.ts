@@ -3,7 +3,7 @@ import type { Value } from '../../values/cell.ts';
 import type { SetInput, SetOutput } from './operations.ts';
 import { describeValue } from '../../values/words.ts';
 import type { Operation } from '../../operation.ts';
-import { isBefore, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
+import { isBefore, lostOrStale, mayPrecede, nameOperation, onKey } from '../../explain/reasons/words.ts';
 
 type SetViolation = Violation<SetInput, SetOutput>;
 type SetOperation = Operation<SetInput, SetOutput>;
@@ -93,11 +93,15 @@ function notThere({ index, failed }: Case, witness: SetOperation, { value, words
 }
 
 /** Explains an operation that missed a value which had been added and not removed. */
-function wasThere({ index }: Case, witness: SetOperation, { value, words }: Sight) {
+function wasThere({ index, operations }: Case, witness: SetOperation, { value, words }: Sight) {
   const add = lastThatStands(index.of(value), 'add', witness);
   if (add === undefined) return undefined;
   const sentence = `${name(witness)} ${words}, but it began after ${name(add)} had finished, and nothing removed the value afterwards`;
-  return { kind: 'lost-update', sentence };
+  const findsIt = ({ input, output }: SetOperation) =>
+    input.f === 'read'
+      ? Array.isArray(output) && output.includes(value)
+      : input.value === value && output === (input.f !== 'add');
+  return { kind: lostOrStale('lost-update', witness, operations, findsIt), sentence };
 }
 
 /** Finds an add or remove that finished before the witness began, and that no opposite operation can have undone. */

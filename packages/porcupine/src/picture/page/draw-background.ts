@@ -63,7 +63,7 @@ function marksShown(frame: Frame): { kind: string; from: number; to: number }[] 
     model.outcome[number] === info ? axis.begin(number) : axis.finish(number);
   return [
     ...violationsShown(frame).map((partition) => ({
-      kind: model.data.partitions[partition]!.violation!.kind,
+      kind: labelOf(model.data.partitions[partition]!.violation!.kind),
       ...extentOf(frame, partition),
     })),
     ...examples.map(({ name, core }) => ({
@@ -72,6 +72,11 @@ function marksShown(frame: Frame): { kind: string; from: number; to: number }[] 
       to: Math.max(...core.map(end)),
     })),
   ];
+}
+
+/** If nothing later shows the update, a history cannot tell whether the update was lost or the read was stale. */
+function labelOf(kind: string): string {
+  return kind === 'lost-write' || kind === 'lost-append' ? 'stale or lost' : kind;
 }
 
 /** The violations in the partitions that the filter selects. */
@@ -113,7 +118,8 @@ export function drawAxis(frame: Frame): void {
  */
 export function labelAt({ context: { axis, model } }: Frame, place: number, step: number): string {
   if (axis.scale === 'time') return format.moment(place, step);
-  const point = model.points[Math.min(axis.rankAt(place - 0.5), model.points.length - 1)];
+  // The axis has a margin before the first point and after the last one.
+  const point = place < 0.5 ? undefined : model.points[axis.rankAt(place - 0.5)];
   // A transaction without an invocation is given an artificial end at a fractional point. No event happened there, so
   // the point gets no label.
   if (point === undefined || (model.noun === 'transaction' && point % 1 !== 0)) return '';

@@ -2,6 +2,7 @@ import { h, verdictBadge } from '../../page/index.ts';
 import { outcomes } from '../data.ts';
 import type { PictureData } from '../data.ts';
 import * as format from './format.ts';
+import { fail } from './model.ts';
 import type { Model } from './model.ts';
 
 /** Creates the header with the verdict, the reason for it, and the key figures. */
@@ -47,10 +48,12 @@ const unknownReasons: Readonly<Record<string, string>> = {
   'no-success': 'no operation succeeded',
 };
 
-function reason({ data, violations }: Model): string {
+function reason({ data, violations, outcome }: Model): string {
   const { operations, verdict } = data;
   if (verdict === 'valid') {
-    return `All ${format.plural(operations.count, 'operation')} fit one order that explains every answer.`;
+    const failed = outcome.filter((each) => each === fail).length;
+    const which = failed === 0 ? '' : ' that did not fail';
+    return `All ${format.plural(operations.count - failed, 'operation')}${which} fit one order that explains every answer.`;
   }
   if (verdict === 'unknown')
     return `No verdict: ${unknownReasons[data.reason ?? ''] ?? 'a limit was reached'}.`;
