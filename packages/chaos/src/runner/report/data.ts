@@ -152,6 +152,8 @@ export interface OperationColumns {
   readonly result: readonly OperationEvent['value'][];
   /** For each refused `cas`, the value that the key actually had, keyed by operation number. */
   readonly current: Readonly<Record<number, Value>>;
+  /** The numbers of the runner's own reads, which are drawn in the timeline but belong to no figure. */
+  readonly byRunner: readonly number[];
   /** The workload's own words for each operation, if it has any. */
   readonly text?: readonly string[];
 }

@@ -44,6 +44,7 @@ export function encodeOperations(operations: readonly PairedOperation[]): Operat
     columns.value.push(invoke.value);
     columns.result.push(completion?.type === 'ok' ? completion.value : null);
     if (completion?.current !== undefined) current[number] = completion.current;
+    if (invoke.comparison !== undefined) columns.byRunner.push(number);
     previous = invoke;
   });
   return {
@@ -77,5 +78,6 @@ function emptyColumns() {
     indexDelta: numbers(),
     value: values(),
     result: values(),
+    byRunner: numbers(),
   };
 }

@@ -24,6 +24,14 @@ it('excerptOf reduces a large history to its two ends and the events around viol
   expect(Math.abs((overview?.latencies[0]?.p99[100] ?? 0) / 2e6 - 1)).toBeLessThan(0.05);
 });
 
+it("the overview of a large history leaves out the runner's own reads", () => {
+  const mixed = history.map((event) =>
+    event.index < 200 ? { ...event, comparison: 'last' as const } : event,
+  );
+  const { overview } = excerptOf(mixed, { bytes: 1e9, last }, []);
+  expect(overview?.completions[0]?.reduce((sum, count) => sum + count)).toBe(3500);
+});
+
 it('excerptOf keeps all transactions of a long cycle', () => {
   const operations = Array.from({ length: 50 }, (_, i) => 100 + i * 100);
   const cycle = operations.map((from, i) => ({

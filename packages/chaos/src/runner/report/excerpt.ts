@@ -55,7 +55,7 @@ export function excerptOf(
     } else {
       const operation = open.get(event.process);
       if (operation === undefined) continue;
-      overview.add(operation.invoke, event);
+      if (operation.invoke.comparison === undefined) overview.add(operation.invoke, event);
       if (operation.isKept) kept.push(event);
     }
   }

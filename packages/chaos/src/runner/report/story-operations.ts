@@ -23,6 +23,12 @@ const REFERENCE = /process \d+'s [^()]*\(index (\d+)/g;
 /** The parts of a sentence whose numbers are neither keys nor values. */
 const OTHER_NUMBERS = /\(index [^)]*\)|\b(?:process|position) \d+|\b[\d.]+ (?:ms|s|min)\b/g;
 
+/** The history indexes of a violation's operations, and of any others that its sentence names. */
+export function indicesOf({ operations = [], sentence }: CheckerViolation): number[] {
+  const referred = [...sentence.matchAll(REFERENCE)].map(([, index]) => Number(index));
+  return [...new Set([...operations, ...referred])];
+}
+
 /**
  * The operations that make up the story of a violation, and the violation's key and values. `stalledAt` is set for a
  * stall or an outage. It is the time from which the service should have worked but did not.
@@ -34,8 +40,7 @@ export function findOperations(
   stalledAt: number | undefined,
 ): { told: Told[]; words: string[] } {
   const { sentence, key = '', cycle = [] } = violation;
-  const referred = [...sentence.matchAll(REFERENCE)];
-  const indices = new Set([...(violation.operations ?? []), ...referred.map(([, index]) => Number(index))]);
+  const indices = new Set(indicesOf(violation));
   const named = operations
     .filter(({ invoke }) => indices.has(invoke.index))
     .filter((_, at, { length }) => at < MOST.first || at >= length - MOST.last);
@@ -50,7 +55,7 @@ export function findOperations(
   }
   // The keys and values of a cycle are in the sentences of its edges.
   const values = mentioned([sentence, ...cycle.map((edge) => edge.sentence)].join(' '), named);
-  const origins = referred.length === 0 ? findOrigins(values, key, named, operations) : [];
+  const origins = sentence.search(REFERENCE) < 0 ? findOrigins(values, key, named, operations) : [];
   const words = [...new Set([key, ...values])].filter((word) => word !== '');
   return { told: [...origins, ...told], words: words.slice(0, MOST.words) };
 }

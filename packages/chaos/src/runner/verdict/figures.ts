@@ -1,4 +1,5 @@
 import { describeApplication } from '../history/application.ts';
+import { hasWrongAnswer } from './all-checks.ts';
 import type { Results } from './results.ts';
 
 /** The services of an application, and the figures by which programs for Maelstrom are graded, each with its label. */
@@ -23,4 +24,29 @@ export function describeFigures({
         `median ${ms['0.5']} ms, 95 % ${ms['0.95']} ms, 99 % ${ms['0.99']} ms, maximum ${ms['1']} ms`,
       ]);
   return figures;
+}
+
+/** Leaves out the faults without evidence of an effect, since the system may have had nothing to recover from. */
+export function feltRecoveries({ recoveries, faults }: Results): Results['recoveries'] {
+  const isFelt = (faultId: string): boolean =>
+    faults.windows.some(({ id, status }) => id === faultId && status === 'installed');
+  return recoveries.filter(({ faultId, milliseconds }) => milliseconds === null || isFelt(faultId));
+}
+
+/** Words for what became of the data under a class of faults. */
+export function describeData(data: string, results: Results): string {
+  const hasPassed =
+    !hasWrongAnswer(results) &&
+    results.checks.every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
+  return data === 'undecided' && hasPassed ? 'safe as far as it was read' : data;
+}
+
+/** The clauses that limit what a verdict means, each after a semicolon. */
+export function describeLimits({ verdict, exposure, waived = [] }: Results): string {
+  // A violation may have ended the run before its time limit.
+  const goals = verdict === 'invalid' ? undefined : exposure?.goals;
+  return (
+    (goals === undefined ? '' : `; only ${goals.met} of ${goals.all} goals were met within the time limit`) +
+    (waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`)
+  );
 }

@@ -2,7 +2,7 @@ import { outcomes, type Overview } from '../data.ts';
 import type { Selection } from './filter.ts';
 import { type Model, ok } from './model.ts';
 
-/** Statistics for equal intervals of time, computed from the operations that match the filter. */
+/** Statistics for equal intervals of time, computed from the workload's operations that match the filter. */
 export interface Bins {
   /** Width of a bin in seconds. */
   readonly width: number;
@@ -35,7 +35,7 @@ export function makeBins(model: Model, { mask }: Selection): Bins {
   const latencies = columns.functions.map(() => Array.from({ length }, (): number[] => []));
   for (let i = 0; i < model.count; i++) {
     const lasted = columns.duration[i]!;
-    if (mask[i] !== 1 || lasted < 0) continue;
+    if (mask[i] !== 1 || model.isOfWorkload[i] === 0 || lasted < 0) continue;
     const bin = Math.min(Math.floor(model.end[i]! / 1e9 / width), length - 1);
     rates[model.outcome[i]!]![bin]! += 1 / width;
     if (model.outcome[i] === ok) latencies[model.f[i]!]![bin]!.push(lasted / 1e6);

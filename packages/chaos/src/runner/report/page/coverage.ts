@@ -1,6 +1,6 @@
 import { disclosure, h, section } from '@seaworthy/porcupine/page';
 
-import type { CheckReport } from '../../verdict/results.ts';
+import type { CheckReport, ExperimentRecord } from '../../verdict/results.ts';
 import { byReason } from '../../history/by-reason.ts';
 import * as format from './format.ts';
 import type { Model } from './model.ts';
@@ -31,7 +31,9 @@ export function makeCoverage(model: Model): HTMLElement {
   return section(
     'coverage',
     'What was tested',
-    undefined,
+    model.data.operations.byRunner.length === 0
+      ? undefined
+      : 'A check may also count the reads by which the runner itself compares the nodes.',
     h(
       'div',
       { class: 'columns' },
@@ -43,12 +45,19 @@ export function makeCoverage(model: Model): HTMLElement {
         list(kindsOf(model), 'kinds'),
         ...lists.flatMap(([title, items]) => (items.length === 0 ? [] : [h('h3', {}, title), list(items)])),
         leftOut.length > 0 &&
-          disclosure(`Left out: ${format.plural(leftOut.length, 'kind')} of faults`, () =>
+          disclosure(describeLeftOut(leftOut), () =>
             list(byReason(leftOut).map(({ kinds, reason }) => `${kinds}: ${reason}`)),
           ),
       ),
     ),
   );
+}
+
+/** A kind that cannot apply to the system is not untested, so it is counted separately. */
+function describeLeftOut(leftOut: NonNullable<ExperimentRecord['leftOut']>): string {
+  const never = leftOut.filter(({ neverApplies }) => neverApplies === true).length;
+  const others = never === 0 ? '' : `, and ${never} that cannot apply to this system`;
+  return `Left out: ${format.plural(leftOut.length - never, 'kind')} of faults${others}`;
 }
 
 function list(items: readonly string[], kind = 'lines'): HTMLElement {

@@ -78,6 +78,7 @@ function describeOperation(model: Model, number: number): Description {
         operation.error === undefined ? undefined : format.clip(format.visible(operation.error), 200),
       ],
       ['process', String(operation.process)],
+      ['sent by', model.isOfWorkload[number] === 0 ? 'the runner itself' : undefined],
       ['function', operation.f],
       ['key', operation.key === '' ? undefined : format.key(operation.key)],
       [isCas ? 'expected → new' : 'value', hasValue ? format.argument(operation) : undefined],

@@ -1,6 +1,6 @@
 import { describeAssumption } from '../../history/assumption.ts';
 import { assumedIn } from '../../verdict/describe-findings.ts';
-import { describeFigures } from '../../verdict/figures.ts';
+import { describeFigures, describeLimits, feltRecoveries } from '../../verdict/figures.ts';
 import type { FinalState, ExperimentRecord } from '../../verdict/results.ts';
 import { h, masthead, section, verdictBadge } from '@seaworthy/porcupine/page';
 import * as format from './format.ts';
@@ -57,20 +57,19 @@ function isShownBelow(line: string, model: Model): boolean {
 }
 
 function plainReason({ data: { results } }: Model): string {
-  const { verdict, faults, waived = [] } = results;
+  const { verdict, faults } = results;
   const { ok, fail, info } = results.operations;
   const operations = format.plural(ok + fail + info, 'operation');
   if (verdict === 'invalid') return `${operations} were checked, and a violation was found.`;
   if (verdict === 'unknown') return 'The run is inconclusive.';
-  const waives = waived.length === 0 ? '' : ` The test waives ${waived.join(', ')}.`;
-  return `All ${operations} passed their checks under ${format.plural(faults.installed, 'fault')}.${waives}`;
+  return `All ${operations} passed their checks under ${format.plural(faults.installed, 'fault')}${describeLimits(results)}.`;
 }
 
-function excerptNotice({ data: { results }, count }: Model): string {
+function excerptNotice({ data: { results, operations }, count }: Model): string {
   const { ok, fail, info } = results.operations;
   const around =
     results.verdict === 'invalid' ? ', at the end and around the first violations' : ' and at the end';
-  return `This run is too long to show in full. The timeline has ${format.count(count)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the plots of latency and rate cover the whole run.`;
+  return `This run is too long to show in full. The timeline has ${format.count(count - operations.byRunner.length)} of its ${format.count(ok + fail + info)} operations: those at the start${around}. The checks, the faults, the tables and the plots of latency and rate cover the whole run.`;
 }
 
 /**
@@ -106,9 +105,10 @@ function tiles(model: Model): HTMLElement {
   const { results } = model.data;
   const { ok, fail, info } = results.operations;
   const { installed, skipped, indeterminate } = results.faults;
-  const healed = results.recoveries.filter((recovery) => recovery.milliseconds !== null);
+  const recoveries = feltRecoveries(results);
+  const healed = recoveries.filter((recovery) => recovery.milliseconds !== null);
   const slowest = healed.toSorted((a, b) => b.milliseconds! - a.milliseconds!)[0];
-  const never = results.recoveries.length - healed.length;
+  const never = recoveries.length - healed.length;
   return h(
     'div',
     { class: 'tiles' },
@@ -119,7 +119,7 @@ function tiles(model: Model): HTMLElement {
       `${format.count(skipped)} skipped, ${format.count(indeterminate)} indeterminate`,
     ),
     model.hasTerms &&
-      tile('Elections', format.count(results.elections), format.plural(results.terms, 'term')),
+      tile('Elections', format.count(results.elections), `the last in term ${format.count(results.terms)}`),
     tile(
       'Slowest recovery',
       slowest === undefined ? '–' : format.milliseconds(slowest.milliseconds!),

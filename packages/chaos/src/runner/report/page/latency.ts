@@ -76,7 +76,7 @@ function latencyRange({ model }: Context): [number, number] {
   let [low, high] = [Infinity, 0];
   for (let i = 0; i < model.count; i++) {
     const ms = model.data.operations.duration[i]! / 1e6;
-    if (ms <= 0) continue;
+    if (ms <= 0 || model.isOfWorkload[i] === 0) continue;
     low = Math.min(low, ms);
     high = Math.max(high, ms);
   }
@@ -107,7 +107,8 @@ function drawPoints({ model, selection, theme, view }: Context, plot: uPlot): vo
     ) {
       const lasted = durations[i]!;
       const outcome = model.outcome[i]!;
-      if (selection.mask[i] !== 1 || outcome !== wanted || lasted <= 0) continue;
+      if (selection.mask[i] !== 1 || model.isOfWorkload[i] === 0 || outcome !== wanted || lasted <= 0)
+        continue;
       const column = Math.floor(((model.start[i]! - view.from) * scaleX) / size);
       const share = (Math.log10(lasted / 1e6) - bottom) / (top - bottom);
       const row = Math.floor(((1 - share) * bbox.height) / size);

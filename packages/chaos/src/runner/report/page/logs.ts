@@ -3,6 +3,7 @@ import type { Span } from '@seaworthy/porcupine/page';
 import type { LogExcerpt } from '../data.ts';
 import type { Context } from './context.ts';
 import * as format from './format.ts';
+import { startOfLogs } from './log-range.ts';
 import {
   findMatch,
   hasTimes,
@@ -68,7 +69,7 @@ class LogsSection implements Logs {
       'node-logs',
       'Logs',
       this.hasTimes
-        ? 'What the nodes printed during the time range that the timeline shows, interleaved with the events of the history. Each line has the time at which it arrived.'
+        ? 'What the nodes printed during the time range that the timeline shows, interleaved with the events of the history. A range with a violation, or without a line, reaches back to the fault before it. Each line has the time at which it arrived.'
         : 'What the nodes printed. This run has no times for its log lines.',
       h(
         'div',
@@ -150,9 +151,11 @@ class LogsSection implements Logs {
 
   #drawTimed(): void {
     if (!this.hasTimes) return;
-    const { from, to, whole } = this.#context.view;
-    this.#shown = { from, to };
+    const { view, model } = this.#context;
+    const { to, whole } = view;
+    this.#shown = { from: view.from, to };
     const admitted = this.#select(this.#rows);
+    const from = startOfLogs(admitted, model.faults, view);
     const rows = admitted.filter(({ time, until }) => until >= from && time <= to);
     const inside = countLines(rows);
     const outside = countLines(admitted) - inside;

@@ -5,7 +5,7 @@ import { synthesize } from '../synthetic.test.support.ts';
 import { binWidth, makeBins, quantile } from './bins.ts';
 import { everything, select } from './filter.ts';
 import { packFaults } from './lanes.ts';
-import { faultsDuring, makeModel, operationAt, operationsByIndex } from './model.ts';
+import { anomaliesOf, faultsDuring, makeModel, operationAt, operationsByIndex } from './model.ts';
 import { firstOpenAt, makeRows } from './rows.ts';
 
 const input = synthesize({ seconds: 75, operations: 3000, processes: 10, stale: true });
@@ -16,6 +16,14 @@ describe('model', () => {
     const { operations = [] } = input.results.checks[0]!.violations[0]!;
     const numbers = operationsByIndex(model, [...operations, 1e9]);
     expect(numbers.map((number) => operationAt(model, number).index)).toEqual(operations);
+  });
+
+  it('adds the operations that the sentence of an anomaly names', () => {
+    const sentence =
+      "process 2's read (index 6–7) returned 2, which comes from process 1's write of 2 (index 2–3)";
+    const check = { ...model.data.checks[0]!, violations: [{ sentence, operations: [6] }] };
+    const [anomaly] = anomaliesOf({ ...model, data: { ...model.data, checks: [check] } });
+    expect(anomaly?.operations).toEqual([6, 2]);
   });
 
   it('finds the faults that were active at a given time, and omits skipped faults', () => {

@@ -3,6 +3,7 @@ import type { CheckReport, ClockSample } from '../../verdict/results.ts';
 import type { CheckerViolation } from '../../checkers/checker.ts';
 import type { FaultStep } from '../../history/event.ts';
 import { type FaultWindow, type FunctionName, type Outcome, outcomes, type ReportData } from '../data.ts';
+import { indicesOf } from '../story-operations.ts';
 import { type ClockLine, clockLines } from './clock-lines.ts';
 import { type Absence, absencesOf, everyNode } from './presence.ts';
 
@@ -41,6 +42,8 @@ export interface Model {
   readonly key: Int32Array;
   readonly outcome: Uint8Array;
   readonly index: Float64Array;
+  /** 1 for the operations of the workload, and 0 for the runner's own reads. */
+  readonly isOfWorkload: Uint8Array;
   /** The faults that were not skipped, in order of their start. */
   readonly faults: readonly FaultWindow[];
   /** The steps of all sequences, in order of time. */
@@ -81,6 +84,8 @@ export function makeModel(data: ReportData): Model {
   const faults = data.results.faults.windows
     .filter((window) => window.status !== 'skipped')
     .toSorted((a, b) => a.from - b.from);
+  const isOfWorkload = new Uint8Array(count).fill(1);
+  for (const number of columns.byRunner) isOfWorkload[number] = 0;
   const { experiment } = data;
   const nodes = everyNode(experiment).map((name) => ({
     name,
@@ -93,6 +98,7 @@ export function makeModel(data: ReportData): Model {
     start,
     end,
     index,
+    isOfWorkload,
     process: Int32Array.from(columns.process),
     f: Uint16Array.from(columns.f),
     key: Int32Array.from(columns.key),
@@ -178,6 +184,6 @@ export function allowedOf({ data }: Model): Anomaly[] {
 
 export function anomaliesOf({ data }: Model): Anomaly[] {
   return data.checks.flatMap((check) =>
-    check.violations.map((one) => ({ ...one, operations: one.operations ?? [], check })),
+    check.violations.map((one) => ({ ...one, operations: indicesOf(one), check })),
   );
 }

@@ -200,6 +200,55 @@ describe.skipIf(!found)(
       expect(trouble).toEqual([]);
     });
 
+    it("has the figures of the results and the summary, without the runner's own reads", async () => {
+      const input = synthesize({ seconds: 75, operations: 500, processes: 3 });
+      const { results } = input;
+      const read = { process: 99, f: 'get', key: 'k1', value: null, comparison: 'last' } as const;
+      const history = [
+        ...input.history,
+        { ...read, type: 'invoke', index: 1e6, time: 80e9 },
+        { ...read, type: 'ok', index: 1e6 + 1, time: 122e9 },
+      ] as const;
+      const unfelt = { faultId: 'without effect', kind: 'pause', milliseconds: 43_000 };
+      await open({ ...input, history, results: { ...results, recoveries: [...results.recoveries, unfelt] } });
+      const { ok, fail, info } = results.operations.byFunction['get']!;
+      const cells = await page.locator('#operations tbody tr').first().locator('> *').allTextContents();
+      expect.soft(cells.slice(0, 4)).toEqual(['get', ok, fail, info].map(String));
+      expect.soft(cells.at(-1), 'the longest latency').not.toMatch(/^42/);
+      expect.soft(await page.locator('.tiles').textContent()).not.toMatch(/43\.0 s/);
+      await page.getByRole('button', { name: 'get', exact: true }).click();
+      expect(await page.locator('.found').textContent()).toMatch(
+        new RegExp(`^${ok + fail + info} of \\d+ operations, and 1 read by the runner itself$`),
+      );
+    });
+
+    it('shows the logs from the fault before a violation, if nothing was logged during it', async () => {
+      await page.emulateMedia({ reducedMotion: 'reduce' });
+      const input = synthesize({ seconds: 75, operations: 500, processes: 3, stale: true });
+      const windows = [1e9, 3e9].map((from) => ({
+        ...input.results.faults.windows[0]!,
+        from,
+        to: from + 1e9,
+        measured: {},
+      }));
+      const file = writeLog(folder, 'n1', [
+        [1.5e9, 'the first fault\n'],
+        [3.2e9, 'lost the leader\n'],
+        [3.5e9, 'elected\n'],
+      ]);
+      const results = { ...input.results, faults: { ...input.results.faults, windows } };
+      await open({ ...input, results, logFiles: [{ node: 'n1', file }] });
+      const lines = page.locator('.log-line .text');
+      expect(await lines.allTextContents()).toEqual(['lost the leader', 'elected']);
+      for (const link of await page
+        .locator('#story')
+        .getByRole('button', { name: /^Logs at/ })
+        .all()) {
+        await link.click();
+        expect(await lines.count()).toBeGreaterThan(0);
+      }
+    });
+
     it('shows hostile values as plain text', async () => {
       await open(hostileRun());
       expect(await page.evaluate(() => window.pwned)).toBeUndefined();

@@ -1,5 +1,6 @@
+import { describeData, feltRecoveries } from '../../verdict/figures.ts';
 import type { LeaderTerm } from '../../verdict/results.ts';
-import { outcomes, type FaultWindow } from '../data.ts';
+import type { FaultWindow } from '../data.ts';
 import { lateEffectOf } from '../fault-display.ts';
 import type { Context } from './context.ts';
 import { measured } from './describe.ts';
@@ -46,7 +47,7 @@ export function makeSurvival({ model }: Context): HTMLElement | undefined {
       'Classes of faults',
       [
         { name: 'Class', cell: (row) => row.name },
-        { name: 'Data', cell: (row) => row.data },
+        { name: 'Data', cell: (row) => describeData(row.data, model.data.results) },
         { name: 'Faults', number: true, cell: (row) => format.count(row.faults) },
         { name: 'Operations', number: true, cell: (row) => format.count(row.operations) },
         {
@@ -63,7 +64,9 @@ export function makeSurvival({ model }: Context): HTMLElement | undefined {
 
 function faults({ model }: Context, timeline: Timeline): HTMLElement {
   const { windows } = model.data.results.faults;
-  const recoveries = new Map(model.data.results.recoveries.map((recovery) => [recovery.faultId, recovery]));
+  const recoveries = new Map(
+    feltRecoveries(model.data.results).map((recovery) => [recovery.faultId, recovery]),
+  );
   const columns = [
     {
       name: 'Kind',
@@ -127,28 +130,22 @@ function evidence({ status, reason, evidence: seen, measured: figures }: FaultWi
   );
 }
 
-/** The counts by outcome, and the median, 99th percentile and maximum of the latency. */
-function figuresOf(model: Model, name: string): { counts: number[]; took: readonly (number | null)[] } {
-  const { overview, results, operations: columns } = model.data;
-  if (overview !== undefined) {
-    const counts = outcomes.map((outcome) => results.operations.byFunction[name]?.[outcome] ?? 0);
-    return { counts, took: overview.latencies.find(({ f }) => f === name)?.whole ?? [] };
-  }
-  const counts = [0, 0, 0];
-  const took: number[] = [];
-  for (let i = 0; i < model.count; i++) {
-    if (columns.functions[model.f[i]!] !== name) continue;
-    counts[model.outcome[i]!]! += 1;
-    if (model.outcome[i] === ok) took.push(columns.duration[i]!);
-  }
-  took.sort((a, b) => a - b);
-  return { counts, took: [0.5, 0.99, 1].map((share) => quantile(took, share)) };
+/** The median, 99th percentile and maximum of the latency. */
+function latenciesOf(model: Model, name: string): readonly (number | null)[] {
+  const { overview, operations: columns } = model.data;
+  if (overview !== undefined) return overview.latencies.find(({ f }) => f === name)?.whole ?? [];
+  const f = columns.functions.indexOf(name);
+  const took = columns.duration
+    .filter((_, i) => model.f[i] === f && model.outcome[i] === ok && model.isOfWorkload[i] === 1)
+    .sort((a, b) => a - b);
+  return [0.5, 0.99, 1].map((share) => quantile(took, share));
 }
 
 function operations({ model }: Context): HTMLElement {
-  const { overview, results, operations: columns } = model.data;
-  const names = overview === undefined ? columns.functions : Object.keys(results.operations.byFunction);
-  const byFunction = names.map((name) => ({ name, ...figuresOf(model, name) }));
+  const { results, operations: columns } = model.data;
+  const byFunction = Object.entries(results.operations.byFunction)
+    .map(([name, counts]) => ({ name, ...counts, took: latenciesOf(model, name) }))
+    .sort((a, b) => columns.functions.indexOf(a.name) - columns.functions.indexOf(b.name));
   const at = (position: number) => (row: (typeof byFunction)[number]) => {
     const found = row.took[position] ?? null;
     return found === null ? undefined : format.duration(found);
@@ -156,14 +153,14 @@ function operations({ model }: Context): HTMLElement {
   return section(
     'operations',
     'Operations by function',
-    'Latencies of successful operations.',
+    'The operations of the workload. The latencies are those of successful operations.',
     table(
       'Operations by function',
       [
         { name: 'Function', cell: (row) => row.name },
-        { name: 'ok', number: true, cell: (row) => format.count(row.counts[0]!) },
-        { name: 'fail', number: true, cell: (row) => format.count(row.counts[1]!) },
-        { name: 'info', number: true, cell: (row) => format.count(row.counts[2]!) },
+        { name: 'ok', number: true, cell: (row) => format.count(row.ok) },
+        { name: 'fail', number: true, cell: (row) => format.count(row.fail) },
+        { name: 'info', number: true, cell: (row) => format.count(row.info) },
         { name: 'p50', number: true, cell: at(0) },
         { name: 'p99', number: true, cell: at(1) },
         { name: 'max', number: true, cell: at(2) },

@@ -56,10 +56,7 @@ export function makeToolbar(context: Context, timeline: Timeline): Toolbar {
     context.setFilter(isEmpty(filter) ? everything : filter);
   };
   const showCount = (): void => {
-    const { matches, all } = context.selection;
-    found.textContent = all
-      ? describeAll(model)
-      : `${format.count(matches)} of ${format.plural(model.count, 'operation')}`;
+    found.textContent = describeSelection(context);
     reset.hidden = isEmpty(context.filter);
   };
   for (const input of [key, process]) input.addEventListener('change', update);
@@ -109,14 +106,13 @@ function isEmpty(filter: Filter): boolean {
 }
 
 /**
- * Describes the number of operations. The runner's own reads, which compare the nodes or look for lost data, are drawn
- * too, but are counted separately because they do not belong to the workload.
+ * Describes the number of selected operations. The runner's own reads, which compare the nodes or look for lost data,
+ * are drawn too, but are counted separately because they do not belong to the workload.
  */
-function describeAll({ count, data }: Context['model']): string {
-  const { ok, fail, info } = data.results.operations;
-  const comparisons = data.overview === undefined ? Math.max(0, count - ok - fail - info) : 0;
-  const operations = format.plural(count - comparisons, 'operation');
-  return comparisons === 0
-    ? operations
-    : `${operations}, and ${format.plural(comparisons, 'read')} by the runner itself`;
+function describeSelection({ model, selection: { mask, matches, all } }: Context): string {
+  const { byRunner } = model.data.operations;
+  const reads = byRunner.filter((number) => mask[number] === 1).length;
+  const total = format.plural(model.count - byRunner.length, 'operation');
+  const operations = all ? total : `${format.count(matches - reads)} of ${total}`;
+  return reads === 0 ? operations : `${operations}, and ${format.plural(reads, 'read')} by the runner itself`;
 }

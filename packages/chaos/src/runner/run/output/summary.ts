@@ -11,7 +11,7 @@ import { startOfInjection } from '../../history/start-of-injection.ts';
 import { firstFew } from '../../report/finished-run.ts';
 import { describeCounts, hasWrongAnswer, INVARIANTS } from '../../verdict/all-checks.ts';
 import { assumedIn, describeIsolation, explainReasons } from '../../verdict/describe-findings.ts';
-import { describeFigures } from '../../verdict/figures.ts';
+import { describeData, describeFigures, describeLimits, feltRecoveries } from '../../verdict/figures.ts';
 import type { CheckReport, ExperimentRecord, Results } from '../../verdict/results.ts';
 import { describeCrash, quoteCrash } from '../../verdict/rules/crashes.ts';
 import { listLeaders } from '../../verdict/timeline.ts';
@@ -238,14 +238,11 @@ function leaders({ hasLeader, hasRaftLogs }: ExperimentRecord, results: Results)
 
 function survival(results: Results): string[] {
   const { survival: classes = [] } = results;
-  const hasPassed =
-    !hasWrongAnswer(results) &&
-    results.checks.every(({ verdict, counts }) => verdict === 'valid' && !counts?.['lost']);
   const width = Math.max(...classes.map(({ name }) => name.length));
   const lines = classes.map(({ name, data, ok, operations }) => {
     const share =
       operations === 0 ? 'no operations' : `${Math.floor((100 * ok) / operations)} % of operations ok`;
-    return `${name.padEnd(width)}  data ${data === 'undecided' && hasPassed ? 'safe as far as it was read' : data}, ${share}`;
+    return `${name.padEnd(width)}  data ${describeData(data, results)}, ${share}`;
   });
   return labelled('Under', lines);
 }
@@ -286,13 +283,8 @@ function memory({ timeLimitSeconds }: ExperimentRecord, { memory: use }: Results
 }
 
 function verdictSentence({ system }: ExperimentRecord, results: Results): string {
-  const { verdict, waived = [] } = results;
-  // A violation may have ended the run before its time limit.
-  const goals = verdict === 'invalid' ? undefined : results.exposure?.goals;
-  const except =
-    (goals === undefined ? '' : `; only ${goals.met} of ${goals.all} goals were met within the time limit`) +
-    (waived.length === 0 ? '' : `; the test waives ${waived.join(', ')}`);
-  switch (verdict) {
+  const except = describeLimits(results);
+  switch (results.verdict) {
     case 'valid':
       return `no violation found in ${system}${except}.`;
     case 'invalid':
@@ -327,16 +319,9 @@ function withoutEffect(windows: Windows): string[] {
   return [...new Set(lines)];
 }
 
-/**
- * How soon after each fault the system accepted a write. A fault without evidence of an effect gets no recovery time,
- * since the system may have had nothing to recover from.
- */
+/** How soon after each fault the system accepted a write. */
 function recoveries(results: Results): string[] {
-  const isFelt = (faultId: string): boolean =>
-    results.faults.windows.some(({ id, status }) => id === faultId && status === 'installed');
-  const all = results.recoveries.filter(
-    ({ faultId, milliseconds }) => milliseconds === null || isFelt(faultId),
-  );
+  const all = feltRecoveries(results);
   if (all.length === 0) return [];
   const timeOf = ({ milliseconds }: (typeof all)[number]): string =>
     milliseconds === null ? 'never' : formatDuration(milliseconds);

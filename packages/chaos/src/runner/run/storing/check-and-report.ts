@@ -121,7 +121,9 @@ export async function storeResults(folder: RunFolder, records: RunRecords, resul
   const drawn = checks.flatMap(({ violations, allowed = [] }) => [...violations, ...allowed]);
   const excerpt = excerptOf(history, { bytes: folder.history().bytes, last: check.view.last }, drawn);
   const allNodes = [...experiment.nodes, ...(experiment.laterNodes ?? [])];
-  const names = [...new Set([...allNodes, ...(await folder.logNames())])];
+  const existing = await folder.logNames();
+  // A node that logged nothing may have no file, and the report must not link to it.
+  const names = [...new Set([...allNodes, ...existing])].filter((node) => existing.includes(node));
   const logPaths = names.map((node) => ({ node, path: folder.logPath(node) }));
   const logFiles = names.map((node) => ({ node, file: folder.logFile(node) }));
   const describe = describerOf(workload);
