@@ -65,10 +65,10 @@ function report(name, problems) {
 
 /** Opens the page of a server or runner, but replaces the served script and style with a fresh bundle. */
 async function openFresh(url) {
-  const [meta = '', token] =
-    /<meta name="storm" content="([^"]+)">/.exec(await (await fetch(url)).text()) ?? [];
+  const status = await fetch(`${url}/storm`);
+  const { token } = status.ok ? await status.json() : {};
   const source = token === undefined ? 'kv-server/src/page' : 'chaos/src/seaworthy/live/page';
-  const { html, headers } = livePage(await bundleParts(inRepository(`packages/${source}`)), meta);
+  const { html, headers } = livePage(await bundleParts(inRepository(`packages/${source}`)));
   const page = await browser.open('about:blank', {
     permissions: ['local-network-access'],
     reducedMotion: 'reduce',

@@ -1,6 +1,6 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
+import { createServer } from 'node:net';
 
 import { systemClock, systemRandom } from '@seaworthy/core';
 
@@ -11,6 +11,7 @@ import { createLiveServer } from '../seaworthy/live/live-server.ts';
 import { ManualNemesis } from '../seaworthy/live/manual-nemesis.ts';
 import { createLiveFeed } from '../seaworthy/system/live-feed.ts';
 import { seaworthyServer } from '../seaworthy/system/server.ts';
+import { listenLocally } from './listen-locally.ts';
 
 export interface LiveOptions {
   readonly nodes: number;
@@ -25,6 +26,10 @@ export interface LiveOptions {
  * Runs a cluster under load, with a page for observing it and injecting faults, until `signal` is aborted.
  */
 export async function liveCommand({ nodes, port, rate, env, signal, print }: LiveOptions): Promise<void> {
+  // Try the port first, so that a mistake is reported before a cluster has been started.
+  const probe = createServer((early) => early.destroy());
+  await listenLocally(probe, port);
+  await once(probe.close(), 'close');
   const folder = await temporaryFolder('seaworthy-live-');
   const environment = await chooseEnvironment(env, {
     system: seaworthyServer(),
@@ -46,9 +51,9 @@ export async function liveCommand({ nodes, port, rate, env, signal, print }: Liv
   try {
     print(`Starting ${nodes} nodes (${environment.description}).`);
     await environment.start();
-    server.listen(port, '127.0.0.1');
-    await once(server, 'listening');
-    print(`\n  http://127.0.0.1:${(server.address() as AddressInfo).port}\n\nCtrl-C stops everything.`);
+    // A page that was left open may still show the faults of an earlier cluster.
+    feed.note('started a new cluster', { cut: [], killed: [], paused: [] });
+    print(`\n  http://127.0.0.1:${await listenLocally(server, port)}\n\nCtrl-C stops everything.`);
     await load.run(environment, signal);
   } finally {
     nemesis.end();

@@ -1,4 +1,6 @@
+import { once } from 'node:events';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -43,6 +45,22 @@ it('a command refuses an unknown variable', async () => {
   const { code, err } = await cli('check', await file('history'), '--model', 'register');
   expect([code, err]).toEqual([254, expect.stringContaining('did you mean SEAWORTHY_BASE_IMAGE?')]);
 });
+
+it.each(['serve', 'live'])(
+  '%s says in one line that its port is in use',
+  async (command) => {
+    const other = createServer().listen(0, '127.0.0.1');
+    onTestFinished(() => void other.close());
+    await once(other, 'listening');
+    const { port } = other.address() as AddressInfo;
+    expect(await cli(command, '--port', String(port))).toEqual({
+      code: 254,
+      out: '',
+      err: `error: port ${port} is in use; choose another with --port, or any free one with --port 0`,
+    });
+  },
+  60_000,
+);
 
 describe('shrink', () => {
   const plan = { seed: 1, nodes: ['n1'], timeLimitSeconds: 5, faults: [] };

@@ -1,7 +1,6 @@
 // The command line: it declares the commands, parses the arguments, and turns verdicts and errors into exit codes.
 // A command imports its modules only when it runs, so that a test of another system loads nothing of the store or the simulator.
 import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
 import { resolve } from 'node:path';
 
 import { EVENT_ORDERS, HISTORY_FORMATS, NIL_MEANINGS } from '@seaworthy/porcupine/internal';
@@ -25,6 +24,7 @@ import type { FeaturesFlags } from './features-command.ts';
 import { findPath, startFolder } from './files.ts';
 import type { HostileFlags } from './hostile-command.ts';
 import { initCommand } from './init-command.ts';
+import { listenLocally } from './listen-locally.ts';
 import type { LiveOptions } from './live-command.ts';
 import { addMaelstromTest, restoreHyphens } from './maelstrom-flags.ts';
 import { flagOf, FLAGS, readSettings, SIM_FLAGS } from './options.ts';
@@ -331,10 +331,8 @@ async function serve(store: string, port: number, print: (text: string) => void)
   const { createStoreServer } = await import('./serve-command.ts');
   const server = createStoreServer(store);
   const interrupt = listenForInterrupts(() => undefined);
-  server.listen(port, '127.0.0.1');
   try {
-    await once(server, 'listening');
-    const { port: actual } = server.address() as AddressInfo;
+    const actual = await listenLocally(server, port);
     print(`Serving the runs in ${store} at http://127.0.0.1:${actual}/ (Ctrl-C to stop)`);
     if (!interrupt.signal.aborted) await once(interrupt.signal, 'abort');
   } finally {

@@ -64,6 +64,15 @@ describe('the store server', () => {
     expect(body).not.toContain('>latest<');
   });
 
+  it('has no dead link, and links to the logs of a run that did not start', async () => {
+    await mkdir(join(folder, 'store', 'failed', RUN, 'logs'), { recursive: true });
+    await writeFile(join(folder, 'store', 'failed', RUN, 'logs', 'n1.log'), 'no config');
+    const links = [...(await send('/')).body.matchAll(/href="([^"]+)"/g)].map(([, href]) => href);
+    expect(links).toContain(`failed/${RUN}/logs/n1.log`);
+    for (const link of links) expect((await send(`/${link}`)).status, link).toBe(200);
+    expect((await send(`/failed/${RUN}/`)).location).toBe('/');
+  });
+
   it('serves the files of a run, including through the link `latest`', async () => {
     expect(await send(`/first/${RUN}/index.html`)).toMatchObject({ status: 200, body: '<p>report</p>' });
     expect(await send('/first/latest/index.html')).toMatchObject({ status: 200, body: '<p>report</p>' });

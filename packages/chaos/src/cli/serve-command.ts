@@ -2,11 +2,12 @@ import { createReadStream } from 'node:fs';
 import { readFile, realpath, stat } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { extname, join, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 
 import { z } from 'zod';
 
 import { escapeHtml } from '../runner/report/html.ts';
-import { listRuns } from '../runner/run/storing/run-folder.ts';
+import { listRuns, RUN_FILES, RunFolder } from '../runner/run/storing/run-folder.ts';
 import { formatInstant, fromFolderName } from '../util/temporal.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -83,17 +84,17 @@ async function sendFile(
     return;
   }
   if (path.isFolder) {
-    response.writeHead(308, {
-      ...HEADERS,
-      location: `/${segments.map(encodeURIComponent).join('/')}/index.html`,
-    });
+    const report = [...segments, RUN_FILES.report];
+    // The list of runs shows what a folder without a report holds.
+    const target = (await locate(store, report)) === undefined ? [] : report;
+    response.writeHead(308, { ...HEADERS, location: `/${target.map(encodeURIComponent).join('/')}` });
     response.end();
     return;
   }
   const type = TYPES[extname(path.real)] ?? 'application/octet-stream';
   response.writeHead(200, { ...HEADERS, 'content-type': type, 'content-length': path.size });
   if (request.method === 'HEAD') response.end();
-  else createReadStream(path.real, { end: Math.max(0, path.size - 1) }).pipe(response);
+  else await pipeline(createReadStream(path.real, { end: Math.max(0, path.size - 1) }), response);
 }
 
 /** The file that the path leads to after following symbolic links, or undefined if it is outside the store. */
@@ -114,19 +115,7 @@ async function locate(
 }
 
 async function renderIndex(store: string): Promise<string> {
-  const rows = await Promise.all(
-    (await listRuns(store)).map(async ({ name, run }) => {
-      const verdict = await readVerdict(join(store, name, run, 'results.json'));
-      const instant = fromFolderName(run);
-      const when = instant === undefined ? run : formatInstant(instant);
-      const href = `${encodeURIComponent(name)}/${encodeURIComponent(run)}/`;
-      return (
-        `<tr class="${verdict}"><td><a href="${href}index.html">${escapeHtml(name)}</a></td><td>${escapeHtml(when)}</td>` +
-        `<td>${verdict}</td><td><a href="${href}results.json">results</a> ` +
-        `<a href="${href}history.jsonl">history</a></td></tr>`
-      );
-    }),
-  );
+  const rows = await Promise.all((await listRuns(store)).map(({ name, run }) => renderRun(store, name, run)));
   const body =
     rows.length === 0
       ? '<p>No runs yet. Start one with <code>seaworthy-chaos run</code>.</p>'
@@ -135,15 +124,43 @@ async function renderIndex(store: string): Promise<string> {
 <title>Runs</title><style>${STYLE}</style></head><body><h1>Runs</h1>${body}</body></html>\n`;
 }
 
+/** Links only to the files that exist. A run that did not start, or is still going on, has no report. */
+async function renderRun(store: string, name: string, run: string): Promise<string> {
+  const folder = new RunFolder(join(store, name, run));
+  const link = async (file: string, text: string): Promise<string | undefined> => {
+    const href = [name, run, ...file.split('/')].map(encodeURIComponent).join('/');
+    const segments = decode(href);
+    const isServed = segments !== undefined && (await locate(store, segments)) !== undefined;
+    return isServed ? `<a href="${href}">${escapeHtml(text)}</a>` : undefined;
+  };
+  const report = await link(RUN_FILES.report, name);
+  // A report has its own links to the logs.
+  const logs = report === undefined ? await folder.logNames() : [];
+  const files = await Promise.all([
+    link(RUN_FILES.results, 'results'),
+    link(RUN_FILES.history, 'history'),
+    ...logs.map((node) => link(folder.logPath(node), `${node}.log`)),
+  ]);
+  const verdict = await readVerdict(folder.file('results'));
+  const instant = fromFolderName(run);
+  const cells = [
+    report ?? escapeHtml(name),
+    escapeHtml(instant === undefined ? run : formatInstant(instant)),
+    verdict ?? 'not finished',
+    files.filter((file) => file !== undefined).join(' '),
+  ];
+  return `<tr class="${verdict ?? 'none'}">${cells.map((cell) => `<td>${cell}</td>`).join('')}</tr>`;
+}
+
 const STYLE = `:root{color-scheme:light dark}body{font:16px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:60rem;padding:0 1rem}
 table{border-collapse:collapse;width:100%}th,td{text-align:left;padding:.4rem .8rem;border-bottom:1px solid #8884}
 .valid td:nth-child(3){color:#2a8c4a}.invalid td:nth-child(3){color:#c83232;font-weight:bold}.unknown td:nth-child(3){color:#a66a00}`;
 
-async function readVerdict(path: string): Promise<string> {
+async function readVerdict(path: string): Promise<string | undefined> {
   try {
     return verdictOf.parse(JSON.parse(await readFile(path, 'utf8'))).verdict;
   } catch {
-    return 'none';
+    return undefined;
   }
 }
 

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 
 import { createChecker, kv, type StreamChecker } from '@seaworthy/porcupine';
@@ -30,10 +31,14 @@ export interface LiveVerdict {
   readonly invalid: readonly KeyViolation[];
   /** Operations that cannot be checked until concurrent ones complete. */
   readonly open: number;
+  /** Whether the load has left keys since that reset, because the user may have changed them. */
+  readonly wasEdited: boolean;
   /** Successful operations per second, over the last few seconds. */
   readonly perSecond: number;
   readonly p99Ms: number | null;
 }
+
+type Findings = Pick<LiveVerdict, 'operations' | 'invalid'>;
 
 const WINDOW_MS = 5_000;
 const PROCESSES = 12;
@@ -46,11 +51,17 @@ export class CheckedLoad {
   readonly #seed: number;
   #checker: StreamChecker = createChecker(kv);
   #source: OperationSource;
-  /** How often the verdict has been reset, and the time of the last reset (null if there was none). */
-  #resets = 0;
+  #prefix = 'k';
+  /** How often the load has moved to new keys. */
+  #moves = 0;
+  /** The number of the user's edits that are under way. */
+  #edits = 0;
+  /** What was found on earlier keys since the last reset; null if the load has not moved since then. */
+  #earlier: Findings | null = null;
+  /** The time of the last reset; null if there was none. */
   #since: number | null = null;
-  /** For each process, when its current operation began and which checker it belongs to. */
-  readonly #begun = new Map<number, { readonly at: number; readonly checker: StreamChecker }>();
+  /** For each process, when its current operation began. */
+  readonly #begun = new Map<number, number>();
   /** Whether clients use serializable reads, which may be stale. */
   usesStaleReads = false;
   /** When operations succeeded, and how long they took. */
@@ -88,31 +99,64 @@ export class CheckedLoad {
 
   /** Starts a new history with a new checker, on keys that were never written. */
   resetVerdict(): void {
-    this.#resets++;
+    this.#moveToNewKeys();
     this.#since = Date.now();
+    this.#earlier = null;
+  }
+
+  /** The beginning of all keys that are being checked. */
+  get prefix(): string {
+    return this.#prefix;
+  }
+
+  /**
+   * Suspends the check for a write of the user, which the history lacks and which would look like a violation. The
+   * returned function resumes the check on new keys, and keeps the verdict so far.
+   */
+  beginEdit(): () => void {
+    this.#edits++;
+    return () => {
+      this.#edits--;
+      this.#earlier = this.#findings();
+      this.#moveToNewKeys();
+    };
+  }
+
+  #moveToNewKeys(): void {
+    this.#moves++;
+    // The prefix is random, so that the user cannot have written these keys in advance.
+    this.#prefix = `k${randomBytes(3).toString('hex')}-`;
     this.#checker = createChecker(kv);
     this.#source = this.#newSource();
   }
 
   #newSource(): OperationSource {
-    const prefix = this.#resets === 0 ? 'k' : `k${this.#resets}-`;
-    return storeSource('kv', { seed: this.#seed + this.#resets, prefix });
+    return storeSource('kv', { seed: this.#seed + this.#moves, prefix: this.#prefix });
+  }
+
+  #findings(): Findings {
+    const { operations, invalid } = this.#checker.status();
+    const found = invalid.map(({ key, explanation }) => ({
+      key: String(key),
+      why: explanation?.sentence ?? 'no order of the operations explains their results',
+      operations: explanation?.operations.length ?? 0,
+    }));
+    return {
+      operations: (this.#earlier?.operations ?? 0) + operations,
+      invalid: [...(this.#earlier?.invalid ?? []), ...found],
+    };
   }
 
   get verdict(): LiveVerdict {
-    const { operations, waiting, invalid } = this.#checker.status();
+    const { waiting } = this.#checker.status();
     const now = performance.now();
     this.#done = this.#done.filter(({ at }) => now - at < WINDOW_MS);
     const times = this.#done.map(({ ms }) => ms).sort((a, b) => a - b);
     return {
       since: this.#since,
-      operations,
+      ...this.#findings(),
+      wasEdited: this.#earlier !== null,
       open: waiting.reduce((sum, { held }) => sum + held, 0),
-      invalid: invalid.map(({ key, explanation }) => ({
-        key: String(key),
-        why: explanation?.sentence ?? 'no order of the operations explains their results',
-        operations: explanation?.operations.length ?? 0,
-      })),
       perSecond: Math.round((1_000 * times.length) / WINDOW_MS),
       p99Ms: times[Math.floor(times.length * 0.99)] ?? null,
     };
@@ -121,11 +165,10 @@ export class CheckedLoad {
   #onEvent(event: HistoryEvent): void {
     if (event.process === 'nemesis' || isOfKeys(event)) return;
     const now = performance.now();
-    if (event.type === 'invoke') this.#begun.set(event.process, { at: now, checker: this.#checker });
+    if (event.type === 'invoke') this.#begun.set(event.process, now);
     const begun = this.#begun.get(event.process);
     if (begun === undefined) return;
-    if (event.type === 'ok') this.#done.push({ at: now, ms: now - begun.at });
-    // Operations that began before a reset are not checked.
-    if (begun.checker === this.#checker) this.#checker.add(event);
+    if (event.type === 'ok') this.#done.push({ at: now, ms: now - begun });
+    if (this.#edits === 0 && event.key.startsWith(this.#prefix)) this.#checker.add(event);
   }
 }

@@ -1,5 +1,13 @@
 import { timingSafeEqual } from 'node:crypto';
-import { createServer, request, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  request,
+  type ClientRequest,
+  type IncomingMessage,
+  type Server,
+  type ServerResponse,
+} from 'node:http';
+import { finished } from 'node:stream';
 
 import { systemClock } from '@seaworthy/core';
 import type { LiveFeed } from '@seaworthy/kv-server';
@@ -10,17 +18,20 @@ import { messageOf } from '../../errors.ts';
 import { pageScript, pageScriptHash, pageStyle, pageStyleHash } from './page-script.generated.ts';
 import type { CheckedLoad } from './checked-load.ts';
 import { faultCommandSchema, type ManualNemesis } from './manual-nemesis.ts';
+import { mayChange } from './may-change.ts';
 
 export interface LiveServerOptions {
   readonly environment: Environment;
   readonly feed: LiveFeed;
   readonly nemesis: ManualNemesis;
   readonly load: CheckedLoad;
-  /** A CSRF token. Only the live page knows it, so no other page can inject faults. */
+  /** A CSRF token. A page of another origin cannot read the status that holds it, and so cannot inject faults. */
   readonly token: string;
 }
 
-const MAX_BODY_BYTES = 65_536;
+const MAX_COMMAND_BYTES = 65_536;
+/** More than a node accepts. */
+const MAX_FORWARDED_BYTES = 64 * 1_048_576;
 /** Matches requests that are addressed to a specific node, such as `/node/n3/v1/…`. */
 const OF_NODE = /^\/node\/([^/]+)(\/.*)$/;
 /**
@@ -32,11 +43,7 @@ const MAX_UNSENT_BYTES = 4 * 1_048_576;
 
 /** Serves the live page with its fault controls, to browsers on this computer only. */
 export function createLiveServer(options: LiveServerOptions): Server {
-  const { token } = options;
-  const page = livePage(
-    { pageScript, pageScriptHash, pageStyle, pageStyleHash },
-    `<meta name="storm" content="${token}">\n`,
-  );
+  const page = livePage({ pageScript, pageScriptHash, pageStyle, pageStyleHash });
   const server = createServer((clientRequest, response) => {
     answer(clientRequest, response, options, page).catch((error: unknown) => {
       if (response.headersSent) response.destroy();
@@ -66,7 +73,7 @@ async function answer(
   options: LiveServerOptions,
   { html, headers }: ReturnType<typeof livePage>,
 ): Promise<void> {
-  const { url = '/', method } = clientRequest;
+  const { url = '/', method = 'GET' } = clientRequest;
   if (!isLocalRequest(clientRequest))
     return sendJson(response, 403, { error: 'this server only accepts requests for localhost' });
   if (url === '/') {
@@ -75,10 +82,19 @@ async function answer(
   }
   if (url === '/v1/live') return stream(response, options.feed);
   if (url === '/storm' && method === 'GET')
-    return sendJson(response, 200, { ...options.nemesis.state, verdict: options.load.verdict });
+    return sendJson(response, 200, {
+      ...options.nemesis.state,
+      verdict: options.load.verdict,
+      token: options.token,
+    });
   if (url === '/storm') return await injectFault(clientRequest, response, options);
-  const [, name, path] = OF_NODE.exec(url) ?? [];
-  proxy(clientRequest, response, nodeFor(options, name), path ?? url);
+  const [, name, path = url] = OF_NODE.exec(url) ?? [];
+  const body = await readBody(clientRequest, MAX_FORWARDED_BYTES);
+  if (body === undefined) return sendJson(response, 413, { error: 'the body is too long' });
+  const node = nodeFor(options, name);
+  if (mayChange({ method, url: path, body }, options.load.prefix))
+    finished(response, options.load.beginEdit());
+  proxy(clientRequest, response, node, path).end(body);
 }
 
 function stream(response: ServerResponse, feed: LiveFeed): void {
@@ -106,18 +122,25 @@ async function injectFault(
   const known = Buffer.from(token);
   if (given.length !== known.length || !timingSafeEqual(given, known))
     return sendJson(response, 403, { error: 'only the live page may inject faults' });
-  const pieces: Buffer[] = [];
-  let bytes = 0;
-  for await (const piece of clientRequest as AsyncIterable<Buffer>) {
-    bytes += piece.length;
-    if (bytes > MAX_BODY_BYTES) return sendJson(response, 413, { error: 'the body is too long' });
-    pieces.push(piece);
-  }
-  const parsed = faultCommandSchema.safeParse(JSON.parse(Buffer.concat(pieces).toString()));
+  const body = await readBody(clientRequest, MAX_COMMAND_BYTES);
+  if (body === undefined) return sendJson(response, 413, { error: 'the body is too long' });
+  const parsed = faultCommandSchema.safeParse(JSON.parse(body.toString()));
   if (!parsed.success)
     return sendJson(response, 400, { error: parsed.error.issues[0]?.message ?? 'an unknown fault command' });
   await nemesis.apply(parsed.data);
   sendJson(response, 200, nemesis.state);
+}
+
+/** Undefined if the body is too long. */
+async function readBody(clientRequest: IncomingMessage, maxBytes: number): Promise<Buffer | undefined> {
+  const pieces: Buffer[] = [];
+  let bytes = 0;
+  for await (const piece of clientRequest as AsyncIterable<Buffer>) {
+    bytes += piece.length;
+    if (bytes > maxBytes) return undefined;
+    pieces.push(piece);
+  }
+  return Buffer.concat(pieces);
 }
 
 /** The client URL of the named node. Without a name, the URL of the running node with the fewest cut links. */
@@ -132,8 +155,13 @@ function nodeFor({ environment, nemesis }: LiveServerOptions, name: string | und
   return best.clientUrl;
 }
 
-/** Forwards a request to a node, and its response back. */
-function proxy(clientRequest: IncomingMessage, response: ServerResponse, node: string, path: string): void {
+/** Forwards a request to a node, and its response back. The caller sends the body. */
+function proxy(
+  clientRequest: IncomingMessage,
+  response: ServerResponse,
+  node: string,
+  path: string,
+): ClientRequest {
   // Pass the path as a request option instead of resolving it as a URL, because `//host/x` would resolve to another
   // host.
   const target = new URL(node);
@@ -151,7 +179,7 @@ function proxy(clientRequest: IncomingMessage, response: ServerResponse, node: s
     else sendJson(response, statusOf(502), { error: `the node does not answer: ${error.message}` });
   });
   response.on('close', () => outgoing.destroy());
-  clientRequest.pipe(outgoing);
+  return outgoing;
 }
 
 function sendJson(response: ServerResponse, status: number, body: unknown): void {

@@ -8,26 +8,18 @@ import { describeInBrowser } from '@seaworthy/test-support/describe-in-browser';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 
-import { liveCommand } from '../../cli/live-command.ts';
+import { startLive, type RunningLive } from './start-live.test.support.ts';
 
 const HEALTHY = /leads term \d+\. All 5 nodes up; 2 more may fail/;
 
 describeInBrowser('the live page with faults', (browser) => {
-  const end = new AbortController();
-
   let page: Page;
   let url: string;
-  let over: Promise<void>;
+  let live: RunningLive;
 
   beforeAll(async () => {
-    url = await new Promise<string>((resolve, reject) => {
-      const print = (text: string): void => {
-        const found = /http:\S+/.exec(text)?.[0];
-        if (found !== undefined) resolve(found);
-      };
-      over = liveCommand({ nodes: 5, port: 0, rate: 50, env: 'local', signal: end.signal, print });
-      over.catch(reject);
-    });
+    live = await startLive(5);
+    ({ url } = live);
     page = await browser.open(url, { reducedMotion: 'reduce' });
   }, 60_000);
 
@@ -35,10 +27,7 @@ describeInBrowser('the live page with faults', (browser) => {
   // The page copes with the refusal, but Chromium logs it.
   beforeEach(() => browser.allow(/status of 503 .*\/v1\/access\)$/));
 
-  afterAll(async () => {
-    end.abort();
-    await over;
-  }, 240_000);
+  afterAll(() => live.stop(), 240_000);
 
   const press = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).first().click();

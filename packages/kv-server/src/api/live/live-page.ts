@@ -10,10 +10,10 @@ export interface PageParts {
  * @internal A self-contained page. Its content security policy allows only its own script, and connections
  * only to its own server.
  */
-export function livePage(
-  { pageScript, pageScriptHash, pageStyle, pageStyleHash }: PageParts,
-  head = '',
-): { readonly html: string; readonly headers: Readonly<Record<string, string>> } {
+export function livePage({ pageScript, pageScriptHash, pageStyle, pageStyleHash }: PageParts): {
+  readonly html: string;
+  readonly headers: Readonly<Record<string, string>>;
+} {
   const policy = [
     "default-src 'none'",
     `script-src '${pageScriptHash}'`,
@@ -31,7 +31,7 @@ export function livePage(
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>Seaworthy</title>
 <link rel="icon" href="data:,">
-${head}<style>${pageStyle}</style>
+<style>${pageStyle}</style>
 </head>
 <body>
 <noscript>This page needs JavaScript. The commands seaworthy status and seaworthy member list show the same information.</noscript>

@@ -4,42 +4,53 @@ import { signal } from '@preact/signals';
 import type { LiveVerdict } from '../checked-load.ts';
 import type { FaultCommand, FaultState } from '../manual-nemesis.ts';
 
-export type FaultStatus = FaultState & { readonly verdict: LiveVerdict };
+export type FaultStatus = FaultState & {
+  readonly verdict: LiveVerdict;
+  /** Authorizes fault commands. Each start of the server has a new one. */
+  readonly token: string;
+};
 
-/** The active faults and the checker's verdict; null before the first response. */
+/** The active faults and the checker's verdict; null while the server does not answer. */
 export const faultStatus = signal<FaultStatus | null>(null);
 /** Why the last command failed; empty if it did not. */
 export const failure = signal('');
 /** The number of commands that wait for their response. */
 export const pendingCommands = signal(0);
 
-const token = document.querySelector('meta[name=storm]')?.getAttribute('content') ?? '';
 const POLL_MS = 500;
+const TIMEOUT_MS = 10_000;
 
 async function refresh(): Promise<void> {
-  faultStatus.value = await requestJson<FaultStatus>('storm');
+  faultStatus.value = await requestJson<FaultStatus>('storm', {
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).catch(() => null);
 }
 
 /** Keeps {@link faultStatus} up to date. */
 export function pollFaultStatus(): void {
-  window.setInterval(() => void refresh().catch(() => undefined), POLL_MS);
+  void refresh().then(() => window.setTimeout(pollFaultStatus, POLL_MS));
 }
 
 /** Sends a fault command. A failure is shown in {@link failure}. */
 export async function injectFault(command: FaultCommand): Promise<void> {
+  // The controls are hidden beside a recording, but a step of the lesson may still be under way.
+  if (isFile.value) {
+    failure.value = 'A fault was left out, because a recording was open.';
+    return;
+  }
   // Return to the present. A view of the past would not show the effect of the command.
-  if (!isFile.value) moment.value = null;
+  moment.value = null;
   failure.value = '';
   pendingCommands.value++;
   try {
     await requestJson('storm', {
       method: 'POST',
-      headers: { 'x-storm-token': token },
+      headers: { 'x-storm-token': faultStatus.value?.token ?? '' },
       body: JSON.stringify(command),
     });
   } catch (error) {
     failure.value = messageOf(error);
   }
-  await refresh().catch(() => undefined);
+  await refresh();
   pendingCommands.value--;
 }

@@ -6,6 +6,7 @@ import {
   emptyState,
   eventsCard,
   h,
+  isFile,
   logsCard,
   notice,
   shown,
@@ -20,6 +21,7 @@ import type { VNode } from 'preact';
 import type { FaultCommand } from '../manual-nemesis.ts';
 import { drawing } from './drawing.ts';
 import { failure, faultStatus, injectFault, pendingCommands, type FaultStatus } from './fault-feed.ts';
+import { recordingView } from './recording-view.ts';
 import { verdictCard } from './verdict-card.ts';
 
 /** The source node of a link that the user is about to cut. */
@@ -31,6 +33,7 @@ export const faultsView: View = { name: 'Faults', path: 'faults', render, hasTim
 const inject = (command: FaultCommand) => (): void => void injectFault(command);
 
 function render(): VNode {
+  if (isFile.value) return recordingView();
   const { recording } = shown.value;
   // The controls always act on the current state of the cluster, even while the picture replays the past.
   const frame = recording.frameAt(recording.to);
@@ -138,8 +141,9 @@ function linkButton(node: string): VNode {
 
 /** The fault commands for the command palette. */
 export function faultCommands(): readonly Command[] {
-  const [now, { frame }] = [faultStatus.value, shown.value];
-  if (now === null || frame === null) return [];
+  const [now, { recording }] = [faultStatus.value, shown.value];
+  const frame = recording.frameAt(recording.to);
+  if (now === null || frame === null || isFile.value) return [];
   const { leader } = summaryOf(frame);
   const act = (name: string, command: FaultCommand): Command => ({
     name,

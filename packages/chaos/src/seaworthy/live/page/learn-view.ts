@@ -1,4 +1,4 @@
-import { signal } from '@preact/signals';
+import { effect, signal, untracked } from '@preact/signals';
 import {
   badge,
   button,
@@ -9,6 +9,7 @@ import {
   field,
   fieldsOf,
   h,
+  isFile,
   logsCard,
   notice,
   shown,
@@ -18,8 +19,18 @@ import {
 import { visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
-import { failure, injectFault } from './fault-feed.ts';
-import { answer, beginStep, exchanges, leaderOf, STEPS, type Exchange, type Step } from './lesson.ts';
+import { failure, faultStatus, injectFault } from './fault-feed.ts';
+import {
+  answer,
+  beginStep,
+  exchanges,
+  leaderOf,
+  MIN_NODES,
+  stepsFor,
+  type Exchange,
+  type Step,
+} from './lesson.ts';
+import { recordingView } from './recording-view.ts';
 
 const position = signal(0);
 /** Whether the step's action has been started. Running the action twice would derail the lesson. */
@@ -36,33 +47,50 @@ function go(next: number): void {
   position.value = next;
 }
 
+/** Begins the lesson again when the server has been restarted, because its cluster is a new one. */
+export function restartLessonWithServer(): void {
+  let known: string | undefined;
+  effect(() => {
+    const token = faultStatus.value?.token ?? known;
+    if (token !== known) untracked(() => go(0));
+    known = token;
+  });
+}
+
 function render(): VNode {
+  if (isFile.value) return recordingView();
   const { recording } = shown.value;
   // The lesson always acts on the current state of the cluster, even while the picture replays the past.
   const now = recording.frameAt(recording.to);
   if (now === null) return emptyState('Waiting for the cluster…');
+  if (now.nodes.size < MIN_NODES)
+    return emptyState(
+      `The lesson needs at least ${MIN_NODES} nodes`,
+      'A smaller cluster cannot survive the loss of its leader. Start it again with --nodes 5.',
+    );
   return h(
     'div',
     { class: 'workbench learn' },
-    h('div', { class: 'workbench-side' }, lessonCard(STEPS[position.value] as Step, now), eventsCard()),
+    h('div', { class: 'workbench-side' }, lessonCard(stepsFor(now.nodes.size), now), eventsCard()),
     h('div', { class: 'workbench-cluster' }, clusterCard(), logsCard()),
   );
 }
 
-function lessonCard(step: Step, frame: Frame): VNode {
+function lessonCard(steps: readonly Step[], frame: Frame): VNode {
   const at = position.value;
+  const step = steps[at] as Step;
   isLearned ||= (step.act === undefined || hasActed.value) && step.isDone(frame);
   const isSpoilt = step.isSpoilt === true;
   const beginAgain = async (): Promise<void> => {
     await injectFault({ do: isSpoilt ? 'begin-anew' : 'heal' });
     go(
-      step.follows === true ? STEPS.findLastIndex((each, index) => index < at && each.follows !== true) : at,
+      step.follows === true ? steps.findLastIndex((each, index) => index < at && each.follows !== true) : at,
     );
   };
   return card(
-    { title: 'How Raft works', hint: `Step ${at + 1} of ${STEPS.length}`, class: 'lesson' },
+    { title: 'How Raft works', hint: `Step ${at + 1} of ${steps.length}`, class: 'lesson' },
     h('progress', {
-      max: STEPS.length,
+      max: steps.length,
       value: at + Number(isLearned),
       'aria-label': 'Progress of the lesson',
     }),
@@ -91,7 +119,7 @@ function lessonCard(step: Step, frame: Frame): VNode {
         { kind: 'quiet' },
       ),
       button('Back', () => go(at - 1), { disabledBecause: at === 0 ? 'This is the first step' : null }),
-      at === STEPS.length - 1
+      at === steps.length - 1
         ? null
         : button('Next', () => go(at + 1), {
             kind: 'primary',

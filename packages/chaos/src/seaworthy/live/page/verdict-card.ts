@@ -1,4 +1,4 @@
-import { badge, button, card, h, hrefOf, timeOfDay } from '@seaworthy/kv-server/live/page';
+import { badge, button, card, h, hrefOf, isFile, moment, timeOfDay } from '@seaworthy/kv-server/live/page';
 import { count, plural, visible } from '@seaworthy/porcupine/page';
 import type { VNode } from 'preact';
 
@@ -18,18 +18,22 @@ function judged({ operations, since }: LiveVerdict): string {
 }
 
 export function verdictCard(verdict: LiveVerdict): VNode {
-  const { invalid, open, perSecond, p99Ms } = verdict;
+  const { invalid, open, perSecond, p99Ms, wasEdited } = verdict;
+  const title = moment.value === null ? 'Verdict' : 'Verdict now';
   const latency = p99Ms === null ? '' : `, p99 ${count(Math.ceil(p99Ms))} ms`;
   const unchecked = open === 0 ? '' : `; ${count(open)} not checked yet`;
   if (invalid.length === 0)
     return card(
-      { title: 'Verdict', class: 'verdict-card', hint: badge('good', 'Linearizable') },
+      { title, class: 'verdict-card', hint: badge('good', 'Linearizable') },
       h('p', null, `${judged(verdict)}, linearizable.`),
       h('p', { class: 'hint' }, `${count(perSecond)} operations succeed per second${latency}${unchecked}.`),
+      wasEdited
+        ? h('p', { class: 'hint' }, 'The clients moved to new keys, so your edit is not checked.')
+        : null,
     );
   return card(
     {
-      title: 'Verdict',
+      title,
       class: 'verdict-card',
       hint: h('span', { role: 'alert' }, badge('bad', 'Not linearizable')),
       actions: [button('Heal all and reset the verdict', () => void injectFault({ do: 'begin-anew' }))],
@@ -49,12 +53,13 @@ export function verdictCard(verdict: LiveVerdict): VNode {
 /** The verdict in a few words, for the page header. */
 export function verdictBadge(): VNode | null {
   const invalid = faultStatus.value?.verdict.invalid;
-  if (invalid === undefined) return null;
+  if (invalid === undefined || isFile.value) return null;
+  const when = moment.value === null ? '' : 'Now: ';
   return h(
     'a',
     { class: 'verdict-badge', href: hrefOf('faults') },
     invalid.length === 0
-      ? badge('good', 'Linearizable')
-      : badge('bad', `Not linearizable for ${plural(invalid.length, 'key')}`),
+      ? badge('good', `${when}Linearizable`)
+      : badge('bad', `${when}Not linearizable for ${plural(invalid.length, 'key')}`),
   );
 }
