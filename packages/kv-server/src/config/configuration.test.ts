@@ -201,6 +201,16 @@ describe('readConfiguration', () => {
     expect(secretOf(Buffer.from('\uFEFF0123456789abcdef\r\n')).toString()).toBe('0123456789abcdef');
   });
 
+  it.each([
+    [[], true],
+    [['--strict-access'], true],
+    [['--strict-access=false'], false],
+    [['--strict-access', 'false'], false],
+  ])('reads the strict rules from the flags %j', (flags, strictAccess) => {
+    const argv = [...flags, '--root-password-file=p', '--secret-file=p'];
+    expect(good({ argv, files: { p: '0123456789abcdef' } }).strictAccess ?? true).toBe(strictAccess);
+  });
+
   it('reads the secret from its file', () => {
     const files = { s: '0123456789abcdef\n', short: 'abc' };
     expect(good({ argv: ['--secret-file', 's', '--listen-peers', '0.0.0.0:1'], files }).secret).toBe(
@@ -217,6 +227,8 @@ describe('readConfiguration', () => {
   it.each<[string, Given, RegExp]>([
     ['an unknown flag', { argv: ['--nod-id', 'x'] }, /^--nod-id: unknown flag/],
     ['an unknown flag with a value', { argv: ['--nod-id=x'] }, /^--nod-id: unknown flag/],
+    ['a switch with a value', { argv: ['--insecure=false'] }, /^--insecure: takes no value/],
+    ['a number that is missing', { argv: ['--heartbeat-ms'] }, /^--heartbeat-ms: expected a value after it/],
     ['a word', { argv: ['start'] }, /^"start": expected a flag/],
     ['a flag without its value', { argv: ['--node-id'] }, /^--node-id: expected a value after it/],
     [

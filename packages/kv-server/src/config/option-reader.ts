@@ -99,7 +99,9 @@ export function readFlags(
   const flags = unknown.filter((word) => word.startsWith('-') && word !== '--');
   const known = command.options.flatMap(({ long }) => long ?? []);
   for (const [flag = ''] of flags.map((word) => word.split('=')))
-    mistakes.push(`${flag}: unknown flag; ${adviceOn(flag, known)}`);
+    mistakes.push(
+      known.includes(flag) ? `${flag}: takes no value` : `${flag}: unknown flag; ${adviceOn(flag, known)}`,
+    );
   const given = new Map<string, Given>();
   for (const option of command.options) {
     const name = option.long?.slice(2) ?? '';
@@ -166,7 +168,8 @@ export function readFileText(
 /** Validates one option. For an invalid value, records a mistake and returns undefined. */
 export function check(name: string, schema: z.ZodType, given: Given, mistakes: Mistake[]): unknown {
   const { value, source } = given;
-  if (source.kind === 'flag' && value === true && factsOf(schema).placeholder !== undefined) {
+  // A flag that takes true or false means true if it stands alone.
+  if (source.kind === 'flag' && value === true && !schema.safeParse(true).success) {
     mistakes.push(`${source.name}: expected a value after it`);
     return undefined;
   }

@@ -167,6 +167,7 @@ export const configurationSchema = z.strictObject({
   'strict-access': described(truth(), {
     description:
       'Whether --root-password-file selects the strict rules, which stop users from compacting, and from listing or renewing the leases of others. A cluster that has users keeps its rules',
+    placeholder: 'true or false',
     default: true,
   }),
   'tls-dir': described(path(), {

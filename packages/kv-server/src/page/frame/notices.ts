@@ -40,6 +40,6 @@ function lost(lostMs: number): VNode {
     `This server has not answered for ${ago(lostMs)}. The state of the cluster is unknown until it does. `,
     ...[...new Set(others)]
       .filter((url) => url !== location.origin)
-      .map((url) => h('a', { href: `${url}${location.hash}` }, `Open ${visible(url)}`)),
+      .flatMap((url) => [h('a', { href: `${url}${location.hash}` }, `Open ${visible(url)}`), ' ']),
   );
 }
