@@ -30,6 +30,11 @@ export interface LockHolder {
   readonly lease: Int;
 }
 
+/** An entry that is first in its queue at the revision of `header`. */
+interface Acquired extends LockHolder {
+  readonly header: messages.Header;
+}
+
 /** Returns the `range_end` that covers all keys that begin with `prefix`. The prefix must not be empty. */
 export function prefixEnd(prefix: Uint8Array): Uint8Array {
   for (let at = prefix.length - 1; at >= 0; at--) {
@@ -72,9 +77,9 @@ export async function acquireLock(
   request: LockRequest,
   call: CallContext,
   onGone: (listener: () => void) => void,
-): Promise<LockHolder> {
+): Promise<Acquired> {
   const release = reserveName(store, request.name);
-  const wait = (allowed: CallContext): Promise<LockHolder> => waitInQueue(store, request, allowed, onGone);
+  const wait = (allowed: CallContext): Promise<Acquired> => waitInQueue(store, request, allowed, onGone);
   return await decideOnce(store, call, () => describeSteps(request), wait).finally(release);
 }
 
@@ -98,7 +103,7 @@ async function waitInQueue(
   { name, lease: wanted, value }: LockRequest,
   call: CallContext,
   onGone: (listener: () => void) => void,
-): Promise<LockHolder> {
+): Promise<Acquired> {
   let isGone = false;
   let wake = (): void => undefined;
   onGone(() => {
@@ -111,12 +116,12 @@ async function waitInQueue(
   const holder = { key, revision: await enqueue(store, key, value, lease, call), lease };
   const waiter = pastDeadline(pastLogin(call));
   for (;;) {
-    const before = await predecessorOf(store, prefix, holder, waiter);
-    if (before === null) return holder;
+    const { before, seenAt } = await predecessorOf(store, prefix, holder, waiter);
+    if (before === null) return { ...holder, header: store.header(seenAt - 1) };
     const cancel = wanted === 0 ? store.clock.schedule(RENEWAL_MS, () => wake()) : null;
     await new Promise<void>((resolve) => {
       if (isGone) return resolve();
-      whenDeleted(store, before.key, before.seenAt, waiter, resolve, (end) => (wake = end));
+      whenDeleted(store, before, seenAt, waiter, resolve, (end) => (wake = end));
     });
     cancel?.();
     if (!isGone && wanted === 0) await renew(store, [lease], waiter);
@@ -150,13 +155,13 @@ async function enqueue(
   return revision;
 }
 
-/** Sets the value of an entry, or deletes the entry if `value` is null. Returns whether it was still in its queue. */
+/** Sets the value of an entry, or deletes the entry if `value` is null. Succeeds only if it was still in its queue. */
 export async function changeEntry(
   store: EtcdStore,
   { key, revision, lease }: LockHolder,
   value: Uint8Array | null,
   call: CallContext,
-): Promise<boolean> {
+): Promise<messages.TxnResponse> {
   // A put without a lease would detach the key from its lease, and the leadership would never end.
   const change =
     value === null
@@ -166,12 +171,11 @@ export async function changeEntry(
     compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: revision }],
     success: [change],
   });
-  const { succeeded } = await txn(store, request, call);
-  return succeeded === true;
+  return await txn(store, request, call);
 }
 
 /**
- * Returns the key ahead of a waiter and the revision at which that key was read, or null if the waiter is first. This
+ * Returns the key ahead of a waiter, or null if the waiter is first, and a revision at which that was true. This
  * is a separate function so that `acquireLock` does not keep the requests and answers alive while it waits. They are
  * views of shared buffers, and would keep those buffers in memory.
  */
@@ -180,7 +184,7 @@ async function predecessorOf(
   prefix: Uint8Array,
   { key, revision }: LockHolder,
   call: CallContext,
-): Promise<{ readonly key: Uint8Array; readonly seenAt: number } | null> {
+): Promise<{ readonly before: Uint8Array | null; readonly seenAt: number }> {
   const { rangeRequest } = messages;
   const older = rangeRequest.complete({
     key: prefix,
@@ -198,7 +202,9 @@ async function predecessorOf(
   const own = await range(store, rangeRequest.complete({ key, keys_only: true }), call);
   if (Number(own.kvs?.at(0)?.create_revision) !== revision)
     throw new GrpcError('unknown', 'mutex: session is expired');
-  return before === undefined ? null : { key: owned(before), seenAt: Number(ahead.header?.revision) };
+  return before === undefined
+    ? { before: null, seenAt: Number(own.header?.revision) }
+    : { before: owned(before), seenAt: Number(ahead.header?.revision) };
 }
 
 /**

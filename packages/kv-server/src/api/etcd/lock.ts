@@ -15,8 +15,8 @@ export function lockMethods(store: EtcdStore): Readonly<Record<string, Method>> 
       messages.lockRequest,
       messages.lockResponse,
       async ({ name, lease }, call, onGone) => {
-        const { key } = await acquireLock(store, { name, lease, value: null }, call, onGone);
-        return { header: store.header(), key };
+        const { header, key } = await acquireLock(store, { name, lease, value: null }, call, onGone);
+        return { header, key };
       },
       true,
     ),
@@ -34,42 +34,42 @@ export function electionMethods(store: EtcdStore): Readonly<Record<string, Metho
       messages.campaignRequest,
       messages.campaignResponse,
       async ({ name, lease: wanted, value }, call, onGone) => {
-        const { key, revision, lease } = await acquireLock(
+        const { header, key, revision, lease } = await acquireLock(
           store,
           { name, lease: wanted, value },
           call,
           onGone,
         );
-        return { header: store.header(), leader: { name, key, rev: revision, lease } };
+        return { header, leader: { name, key, rev: revision, lease } };
       },
       true,
     ),
     Proclaim: unary(messages.proclaimRequest, messages.onlyHeader, async ({ leader, value }, call) => {
-      const isLeader = await asLeader(store, leader, value, call);
-      if (!isLeader) throw new GrpcError('unknown', 'election: not leader');
-      return { header: store.header() };
+      const { header, succeeded } = await asLeader(store, leader, value, call);
+      if (succeeded !== true) throw new GrpcError('unknown', 'election: not leader');
+      return { header };
     }),
     Leader: unary(messages.leaderRequest, messages.leaderResponse, async ({ name }, call) => {
       const release = reserveName(store, name);
-      const { kv } = await leaderOf(store, name, call).finally(release);
+      const { kv, revision } = await leaderOf(store, name, call).finally(release);
       if (kv === undefined) throw new GrpcError('unknown', 'election: no leader');
-      return { header: store.header(), kv };
+      return { header: store.header(revision - 1), kv };
     }),
     Observe: observe(store),
     Resign: unary(messages.resignRequest, messages.onlyHeader, async ({ leader }, call) => {
-      await asLeader(store, leader, null, call);
-      return { header: store.header() };
+      const { header } = await asLeader(store, leader, null, call);
+      return { header };
     }),
   };
 }
 
-/** Updates the leader's value, or resigns if `value` is null. Returns whether the caller was still the leader. */
+/** Updates the leader's value, or resigns if `value` is null. Succeeds only if the caller was still the leader. */
 async function asLeader(
   store: EtcdStore,
   leader: messages.LeaderKey | undefined,
   value: Uint8Array | null,
   call: CallContext,
-): Promise<boolean> {
+): Promise<messages.TxnResponse> {
   if (leader === undefined) throw new GrpcError('unknown', '"leader" field must be provided');
   const { key, rev: revision, lease } = leader;
   return await changeEntry(store, { key, revision, lease }, value, call);
