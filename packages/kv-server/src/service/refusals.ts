@@ -114,10 +114,11 @@ export const NO_MEMORY_FOR_WATCH = 'the server has too little memory for another
 export const STOPPING: ErrorReply = refusal('shutting_down', 'this server is stopping');
 
 /** The refusals of a request on which the interceptors have reached no decision. Every API lets its clients retry them. */
-export const UNDECIDED: Readonly<Record<'tooSlow' | 'tooMany' | 'outdated', ErrorReply>> = {
+export const UNDECIDED: Readonly<Record<'tooSlow' | 'tooMany' | 'outdated' | 'leaseGrew', ErrorReply>> = {
   tooSlow: refusal('busy', 'an interceptor did not decide in time; try again'),
   tooMany: refusal('busy', 'too many requests are waiting for the interceptors; try again'),
   outdated: refusal('busy', 'access control was turned on a moment ago; try again'),
+  leaseGrew: refusal('busy', 'a key was attached to the lease while the interceptors decided; try again'),
 };
 
 export function isUndecided(why: ErrorReply): boolean {

@@ -165,6 +165,28 @@ it('a server interceptor sees the keys that a call lists or deletes through thei
   ]);
 });
 
+it.each([
+  ['delete', 'DELETE', ''],
+  ['get', 'GET', '?keys=true'],
+])(
+  'a key that joins a lease while the interceptors decide does not escape a rule on %s',
+  async (name, method, query) => {
+    const { lease } = (await (await http('POST', '/v1/leases', { ttlMs: 60_000 })).json()) as {
+      lease: number;
+    };
+    const key = `late/${name}`;
+    current = async (call, next) => {
+      if (call.operations.some((operation) => operation.name === name && operation.key === key))
+        call.refuse('no');
+      if (call.name !== 'put') await http('PUT', `/v1/kv/${key}?lease=${lease}`, { value: '1' });
+      return await next();
+    };
+    const send = async (): Promise<unknown> =>
+      await (await http(method, `/v1/leases/${lease}${query}`)).json();
+    expect([await send(), await send()]).toMatchObject([{ code: 'busy' }, { code: 'refused' }]);
+  },
+);
+
 it('a server interceptor learns whether the conditions of a call held, in every API', async () => {
   const { revision } = await kv.put('guarded', 'a');
   const held: boolean[] = [];

@@ -17,6 +17,7 @@ import { isRefusal, refusal, STOPPING, UNDECIDED } from '../refusals.ts';
 import type { KvServiceOptions } from '../service-options.ts';
 import { describeAction, describeCommand, type Description } from './description.ts';
 import type { ServerInterceptor } from './interceptor.ts';
+import { hasUnseenKey } from './operations.ts';
 import { callOf, LargeOperations } from './server-call.ts';
 
 /**
@@ -240,6 +241,8 @@ export class Interception {
         // Access control was turned on after the interceptors saw the request without a user, so their decision no
         // longer applies.
         if (user === null && this.#service.privileges.guard.isOn) throw stop(UNDECIDED.outdated);
+        if (description.hasLeasedKeys && hasUnseenKey(call, description.build()))
+          throw stop(UNDECIDED.leaseGrew);
         settle();
         const reply = new Promise<Reply>((report) => this.#isolated(() => request.proceed(report)));
         return reply.then(

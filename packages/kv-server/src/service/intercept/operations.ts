@@ -83,6 +83,15 @@ export function bytesOfOperations(parts: readonly CommandPart[], leases: Leases)
   return bytes;
 }
 
+/** Whether `current` has an operation on a key that `shown` lacks. */
+export function hasUnseenKey(shown: Operations, current: Operations): boolean {
+  // The text of a key is ambiguous unless it is UTF-8.
+  const idOf = ({ name, keyBytes }: ServerOperation): string =>
+    `${name} ${Buffer.from(keyBytes ?? []).toString('latin1')}`;
+  const seen = new Set(shown.operations.map(idOf));
+  return current.operations.some((operation) => !seen.has(idOf(operation)));
+}
+
 /** Whether a part lists or deletes the keys of a lease. */
 export function usesLeasedKeys(part: CommandPart): part is CommandPart & { onLeasedKeys: 'get' | 'delete' } {
   return part.onLeasedKeys === 'get' || part.onLeasedKeys === 'delete';
