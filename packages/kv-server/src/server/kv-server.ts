@@ -47,7 +47,7 @@ import { MemberMemory } from './member-memory.ts';
 import { MemoryReports } from './memory-reports.ts';
 import { openApis } from './open-apis.ts';
 import { advertisedUrl, openClientCertificates } from './open-certificates.ts';
-import { prepareStop, withHandover } from './prepare-stop.ts';
+import { prepareStop, transferPaused, withHandover } from './prepare-stop.ts';
 import { ProtectionGuard } from './protection-guard.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 import { serviceSettings } from './service-settings.ts';
@@ -344,6 +344,8 @@ export class KvServer {
       onMembership: (membership) => {
         monitor.membership = membership;
         membership.isServing = () => monitor.isServing;
+        membership.aroundTransfer = (transfer) =>
+          transferPaused(this.#member, this.#service, this.#options, transfer);
       },
       onNode: (node) => {
         monitor.node = node;

@@ -93,6 +93,19 @@ async function handOverPaused(
   await within(timing.clock, TRANSFER_MS, member.node.transferLeadership(successor));
 }
 
+/** Runs a transfer of leadership after which this node keeps serving, while no member has a request in flight. */
+export async function transferPaused(
+  member: Member<unknown>,
+  service: KvService,
+  timing: Timing,
+  transfer: () => Promise<boolean>,
+): Promise<boolean> {
+  await pauseMembers(member, service, timing);
+  const isHandedOver = await transfer();
+  if (!isHandedOver) service.handoverGate.open();
+  return isHandedOver;
+}
+
 /**
  * Makes all members hold back requests until there is a new leader. This has an effect only on a leader that has a
  * possible successor.

@@ -43,6 +43,8 @@ export interface MemberChangesOptions extends Pick<MembershipOptions, 'name' | '
   readonly addressOf: (member: NodeId) => string | null;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
   readonly whyTooSmall?: ((stateMemory: number) => string | null) | undefined;
+  /** Runs a transfer of leadership that an operator has asked for. */
+  readonly aroundTransfer: (transfer: () => Promise<boolean>) => Promise<boolean>;
 }
 
 const RETRY_MS = 50;
@@ -352,7 +354,7 @@ export class MemberChanges {
   }
 
   async #transferLeadership(to: string | null): Promise<{ leader: string | null }> {
-    const { node } = this.#options;
+    const { node, aroundTransfer } = this.#options;
     const transferee = to === null ? undefined : this.#find(to);
     if (transferee === node.id) return { leader: node.id };
     if (transferee !== undefined && !this.#configuration().voters.includes(transferee))
@@ -365,7 +367,7 @@ export class MemberChanges {
         'node_unreachable',
         `${transferee} does not respond, so it cannot become leader`,
       );
-    const handed = await node.transferLeadership(transferee);
+    const handed = await aroundTransfer(() => node.transferLeadership(transferee));
     if (!handed)
       throw new MembershipError(
         'change_in_progress',

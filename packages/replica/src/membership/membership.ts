@@ -137,6 +137,8 @@ export class Membership implements PeerHooks {
    * only if this returns true.
    */
   isServing = (): boolean => true;
+  /** Lets the program hold back its requests during a transfer of leadership that an operator has asked for. */
+  aroundTransfer = (transfer: () => Promise<boolean>): Promise<boolean> => transfer();
 
   constructor(options: MembershipOptions, record: MemberRecordStore) {
     this.#options = options;
@@ -352,6 +354,7 @@ export class Membership implements PeerHooks {
       addressOf: (member) => (member === node.id ? address() : network.addressOf(member)),
       factsOf,
       whyTooSmall: this.#options.whyTooSmall,
+      aroundTransfer: (transfer) => this.aroundTransfer(transfer),
     });
     this.#changes = changes;
     this.#reconciler = new MemberReconciler({

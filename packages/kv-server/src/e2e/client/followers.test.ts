@@ -1,7 +1,8 @@
 import { until } from '@seaworthy/test-support';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { startTestCluster } from '../../test-cluster/index.ts';
+import { ServerCluster } from '../../testing/server-cluster.ts';
 
 it("every node takes the writes of a plain HTTP client with a token, and checks the user's rights", async () => {
   await using cluster = await startTestCluster({ nodes: 3, accessControl: true });
@@ -29,4 +30,29 @@ it("every node takes the writes of a plain HTTP client with a token, and checks 
       });
       expect({ path, status, redirected }).toEqual({ path, status: expected, redirected: false });
     }
+});
+
+it('a planned move of the leader fails no write of a plain HTTP client', async () => {
+  const cluster = await ServerCluster.create();
+  onTestFinished(() => cluster.close());
+  // The long timeout keeps a busy machine from starting an election, or from cutting the handover short.
+  const servers = await cluster.startThree({ electionTimeoutMs: 1_500 });
+  const leader = await cluster.leader();
+  const post = async (url: string, body: object): Promise<number> => {
+    const headers = { 'content-type': 'application/json' };
+    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
+    await response.arrayBuffer();
+    return response.status;
+  };
+  await cluster.untilSameLog();
+  const statuses = new Set<number>();
+  const moved = new AbortController();
+  const writers = [...servers, ...servers].map(async ({ clientUrl }) => {
+    while (!moved.signal.aborted) statuses.add(await post(`${clientUrl}/v1/kv/count/increment`, {}));
+  });
+  await until('a write', () => statuses.size > 0);
+  statuses.add(await post(`${leader.clientUrl}/v1/leader`, {}));
+  moved.abort();
+  await Promise.all(writers);
+  expect([leader.service.leads, [...statuses]]).toEqual([false, [200]]);
 });
