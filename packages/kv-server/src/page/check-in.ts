@@ -1,4 +1,4 @@
-import { abortRequests, ApiError, NoAnswerError, requestJson } from './api.ts';
+import { abortRequests, ApiError, requestJson } from './api.ts';
 import { access, authorization, endLogin, hasLoginEnded, type Access } from './credentials.ts';
 
 /** A server that takes longer than this to say who the user is counts as hung. */
@@ -43,6 +43,18 @@ export async function keepingLogin<Result>(work: () => Promise<Result>): Promise
   }
 }
 
+/** A change was sent, and nobody has said whether it was made. */
+export class UnknownOutcomeError extends Error {
+  constructor(why: string, cause: unknown) {
+    super(`${why}. The change was sent, and may still take effect`, { cause });
+  }
+}
+
+/** Whether an error is the node's own answer. A proxy answers for a silent node, but without a code. */
+function isFromNode(error: unknown): error is ApiError {
+  return error instanceof ApiError && (error.status < 500 || 'code' in error.body);
+}
+
 /**
  * Sends a request that changes something, provided that the server has just answered. A request cannot be taken back: a
  * hung server would carry it out whenever it resumes, long after the user has given up.
@@ -51,16 +63,14 @@ export async function requestChange<Answer>(path: string, options: RequestInit):
   try {
     await checkIn();
   } catch (error) {
-    if (!(error instanceof ApiError))
+    if (!isFromNode(error))
       throw new Error('the server does not answer, so nothing was changed', { cause: error });
   }
   if (hasLoginEnded.value) throw new Error('the login has ended');
   try {
     return await requestJson<Answer>(path, options);
   } catch (error) {
-    if (!(error instanceof NoAnswerError)) throw error;
-    throw new Error('the server did not answer. The change was sent, and may still take effect', {
-      cause: error,
-    });
+    if (!isFromNode(error)) throw new UnknownOutcomeError('the server did not answer', error);
+    throw error.code === 'outcome_unknown' ? new UnknownOutcomeError(error.message, error) : error;
   }
 }

@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 
 import { covers } from '../access/permissions.ts';
 import { sentenceOf } from '../api.ts';
+import { UnknownOutcomeError } from '../check-in.ts';
 import { h } from '../element.ts';
 import { refresh } from '../poll.ts';
 import { askToConfirm, button, notice, type Tone } from '../ui/index.ts';
@@ -62,8 +63,8 @@ async function deletePrefix(prefix: Bytes): Promise<void> {
     }
     outcome.value = { prefix, tone: 'good', text: `Deleted ${plural(deleted, 'key')}.` };
   } catch (error) {
-    const before =
-      deleted === 0 ? 'The deletion failed.' : `The deletion stopped after ${plural(deleted, 'key')}.`;
+    const atOnce = error instanceof UnknownOutcomeError ? 'is not confirmed' : 'failed';
+    const before = `The deletion ${deleted === 0 ? atOnce : `stopped after ${plural(deleted, 'key')}`}.`;
     outcome.value = { prefix, tone: 'bad', text: `${before} ${sentenceOf(error)}` };
   } finally {
     isDeleting.value = false;

@@ -1,6 +1,6 @@
 import { until } from '@seaworthy/test-support';
 import type { Locator } from 'playwright-core';
-import { expect, it } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 
 import { describeLivePage } from '../../testing/describe-live-page.ts';
 
@@ -199,6 +199,37 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     expect(await isAsked()).toBe(true);
     await live.press('Cancel');
     expect(await isAsked()).toBe(false);
+  });
+
+  it.each([
+    ['the node', { json: { error: 'no answer arrived', code: 'outcome_unknown' } }],
+    ['a proxy', { body: 'Gateway Timeout' }],
+  ])('does not call a deletion failed if %s has lost track of it', async (_who, answer) => {
+    live.browser.allow(/status of 504/);
+    await transact(put('doubt/1', ''));
+    await live.open('#/keys?prefix=doubt/');
+    await live.press('Delete prefix…');
+    await see('Delete 1 key?');
+    await live.page.route('**/v1/txn', (route) => route.fulfill({ status: 504, ...answer }), { times: 1 });
+    await live.press('Delete 1 key');
+    const said = await live.page.locator('.notice', { hasText: 'doubt/' }).innerText();
+    await live.press('Dismiss');
+    expect(said).toContain('may still take effect');
+    expect(said).not.toContain('failed');
+  });
+
+  it('sends no change while only a proxy answers for the node', async () => {
+    live.browser.allow(/status of 502/);
+    await transact(put('proxied', 'old'));
+    await live.open('#/keys?key=proxied');
+    await live.press('Edit');
+    await live.page.getByLabel('New value').fill('new');
+    await live.page.route('**/v1/access', (route) => route.fulfill({ status: 502, body: 'Bad Gateway' }));
+    onTestFinished(() => live.page.unroute('**/v1/access'));
+    await live.press('Save');
+    await see('so nothing was changed');
+    await live.press('Cancel');
+    expect(await stored('proxied')).toEqual({ value: 'old' });
   });
 
   it('creates a deleted key again with its lease, and asks if the lease has ended', async () => {

@@ -73,7 +73,7 @@ async function revoke(lease: number, user: Identity, onChange: () => void): Prom
     outcome.value =
       error instanceof ApiError && error.code === 'lease_not_found'
         ? { tone: 'info', text: `Lease ${lease} had ended already.` }
-        : { tone: 'bad', text: `Revoking lease ${lease} failed: ${messageOf(error)}.` };
+        : { tone: 'bad', text: `Revoking lease ${lease}: ${messageOf(error)}.` };
   }
   onChange();
 }
