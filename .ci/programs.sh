@@ -89,7 +89,7 @@ start_docker() {
 
 # Where the official Node image cannot be pulled, a base image is made from the distribution's packages.
 base_image() {
-  timeout 120 docker pull -q node:24-bookworm-slim >/dev/null 2>&1 || as_root bash tools/offline-base-image.sh
+  timeout 120 docker pull -q node:26-bookworm-slim >/dev/null 2>&1 || as_root bash tools/offline-base-image.sh
 }
 
 stop_docker() {
@@ -136,5 +136,5 @@ need_programs() {
 need_languages_and_base_image() {
   if command -v apt-get >/dev/null; then once install_languages; fi
   # The compose files of the examples build on this image where no other can be pulled.
-  docker image inspect node:24-bookworm-slim >/dev/null 2>&1 || export SEAWORTHY_BASE_IMAGE=seaworthy-base:bookworm
+  docker image inspect node:26-bookworm-slim >/dev/null 2>&1 || export SEAWORTHY_BASE_IMAGE=seaworthy-base:bookworm
 }

@@ -1,14 +1,7 @@
-import { createRequire } from 'node:module';
+// Tests import this module as `fast-check`, so it must reach the library by its path. It generates the same cases in every
+// run, unless FAST_CHECK_SEED sets another seed.
+import { configureGlobal } from '../node_modules/fast-check/lib/fast-check.js';
 
-import type Library from 'fast-check';
+configureGlobal({ seed: Number(process.env['FAST_CHECK_SEED'] ?? 1) });
 
-const fc = createRequire(import.meta.url)('fast-check') as typeof Library;
-
-/**
- * Tests import this module as `fast-check`. It generates the same cases in every run, unless FAST_CHECK_SEED sets
- * another seed.
- */
-fc.configureGlobal({ seed: Number(process.env['FAST_CHECK_SEED'] ?? 1) });
-
-// eslint-disable-next-line no-restricted-exports -- as the library does
-export default fc;
+export * from '../node_modules/fast-check/lib/fast-check.js';

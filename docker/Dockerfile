@@ -7,7 +7,7 @@
 # which needs npm and its registry. Neither is needed with the result of `npx nx run kv-server:bundle` as the context:
 #
 #   docker build --target server -t seaworthy-server packages/kv-server/bundle
-ARG BASE_IMAGE=node:24-bookworm-slim
+ARG BASE_IMAGE=node:26-bookworm-slim
 
 FROM ${BASE_IMAGE} AS bundle
 WORKDIR /repository

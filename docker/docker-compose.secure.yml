@@ -27,7 +27,7 @@ services:
       dockerfile: docker/Dockerfile
       target: server
       args:
-        BASE_IMAGE: ${BASE_IMAGE:-node:24-bookworm-slim}
+        BASE_IMAGE: ${BASE_IMAGE:-node:26-bookworm-slim}
     user: '0:0'
     read_only: true
     cap_drop: [ALL]

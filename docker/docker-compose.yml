@@ -10,7 +10,7 @@ x-build: &build
   dockerfile: docker/Dockerfile
   target: server
   args:
-    BASE_IMAGE: ${BASE_IMAGE:-node:24-bookworm-slim}
+    BASE_IMAGE: ${BASE_IMAGE:-node:26-bookworm-slim}
 
 x-image: &image
   image: seaworthy-server

@@ -15,11 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         stage: [check, unit, integration, system]
-        node: [24]
-        include:
-          - { stage: unit, node: 20 }
-          - { stage: unit, node: 22 }
-          - { stage: unit, node: 26 }
+        node: [26]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
@@ -36,7 +32,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npx nx run-many -t build bundle

@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           # A job that publishes must not trust a cache that other jobs wrote.
           package-manager-cache: false
       - uses: docker/setup-qemu-action@v4
@@ -82,7 +82,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           # A job that publishes must not trust a cache that other jobs wrote.
           package-manager-cache: false
           registry-url: https://registry.npmjs.org

@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
         with:
-          node-version: 24
+          node-version: 26
           # A job that publishes must not trust a cache that other jobs wrote.
           package-manager-cache: false
       - uses: actions/configure-pages@v6

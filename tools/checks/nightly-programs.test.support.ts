@@ -42,7 +42,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   // longer on a busy machine.
   'tools:leaks': { args: '', prints: /^Memory stayed flat/m, kind: 'package', timeoutMs: 1_470_000 },
   'tools:memory': {
-    args: '--only clients --node 24 --tls off --steps native.fan-out --only search --trials 2 --step-seconds 2',
+    args: '--only clients --tls off --steps native.fan-out --only search --trials 2 --step-seconds 2',
     prints: /clients got 1 MiB[^]* on 512 MiB passed[^]* on 256 MiB passed/,
     timeoutMs: 900_000,
   },
@@ -54,7 +54,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
   // These cases only check that all of their modules load.
   'tools:kubernetes': { args: '--only none', prints: /--only: expected some of/, exitCodes: [64] },
   'tools:site-build': { args: '--port none', prints: /--port: expected a port/, exitCodes: [1] },
-  'tools:toolchains': { args: 'none', prints: /^usage: .*node-22/m, exitCodes: [2] },
+  'tools:toolchains': { args: 'none', prints: /^usage: .*npm-12/m, exitCodes: [2] },
 };
 
 export function testShortCases(wanted: ShortCase['kind']): void {

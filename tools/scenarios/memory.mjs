@@ -2,7 +2,7 @@
 // server may be killed for lack of memory.
 // npx nx run tools:memory [--only NAME] [--mebibytes 512] [--port FIRST] [--old BUNDLE]
 //   [--value-bytes 64,4096: the scenario "saturate" runs once for each size]
-//   [--node 24,20] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario "clients"
+//   [--node 26] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario "clients"
 //   [--seed 1] [--trials 10] [--step-seconds 10]: for the scenario "search", which uses the first version of --node, and
 //   nodes of 256 and 512 MiB in turn unless --mebibytes is given
 import assert from 'node:assert/strict';
@@ -31,7 +31,7 @@ const { values: options } = parseArgs({
     only: { type: 'string', multiple: true },
     mebibytes: { type: 'string' },
     'value-bytes': { type: 'string', default: '64,4096,65536,262144,524288,1048576' },
-    node: { type: 'string', default: '24,20' },
+    node: { type: 'string', default: '26' },
     tls: { type: 'string', default: 'on,off' },
     steps: { type: 'string', default: '' },
     seed: { type: 'string', default: '1' },
@@ -42,7 +42,7 @@ const { values: options } = parseArgs({
     old: { type: 'string' },
   },
 });
-const IMAGE = (await offlineBaseImage()) ?? 'node:24-bookworm-slim';
+const IMAGE = (await offlineBaseImage()) ?? 'node:26-bookworm-slim';
 const MEBIBYTES = Number(options.mebibytes ?? 512);
 const VALUE_SIZES = options['value-bytes'].split(',').map((text) => positive('--value-bytes', text));
 

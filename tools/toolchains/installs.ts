@@ -18,7 +18,7 @@ export function buildImage(): string {
 name=seaworthy-toolchain-$$
 trap 'docker rm -fv $name || true; docker rmi $name $name-base || true' EXIT
 base=\${SEAWORTHY_BASE_IMAGE:-seaworthy-base:bookworm}
-docker image inspect "$base" >/dev/null || base=\${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}
+docker image inspect "$base" >/dev/null || base=\${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}
 docker buildx version || export DOCKER_BUILDKIT=0
 docker build --force-rm -t $name-base -f - toolchain <<END
 FROM $base

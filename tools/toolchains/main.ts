@@ -8,10 +8,7 @@ import { UserAccount, type Toolchain } from './user-account.ts';
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const TOOLCHAINS: readonly Toolchain[] = [
   { name: 'node-26', node: '26' },
-  { name: 'npm-12', node: '24', npm: '12' },
-  { name: 'node-24', node: '24' },
-  { name: 'node-22', node: '22' },
-  { name: 'node-20.19', node: '20.19' },
+  { name: 'npm-12', node: '26', npm: '12' },
 ];
 
 const names = process.argv.slice(2);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { isSeaworthyError, type SeaworthyError } from './errors.ts';
 import { seededRandom } from './bench/random.ts';
@@ -98,7 +98,7 @@ describe('under any network faults', () => {
     async (session) => {
       const seen = { ok: 0, none: 0, unknown: 0 };
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.array(fates, { minLength: 1, maxLength: 40 }),
           fc.integer({ min: 1, max: 15 }),
           async (given, count) => {

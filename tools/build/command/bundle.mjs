@@ -73,7 +73,7 @@ async function bundle(root, options) {
     metafile: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     define,
     legalComments: 'inline',
     // `ws` uses these optional packages if they are installed, and works without them otherwise.

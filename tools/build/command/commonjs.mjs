@@ -37,7 +37,7 @@ await build({
   bundle: true,
   platform: 'node',
   format: 'cjs',
-  target: 'node20',
+  target: 'node26',
   banner: { js: PREAMBLE },
   define: { SEAWORTHY_VERSION: JSON.stringify(version), 'import.meta.url': '__url' },
   plugins: [externalPackages],

@@ -10,7 +10,7 @@ if [ -z "${BASE_IMAGE:-}" ] && docker image inspect seaworthy-base:bookworm >/de
   BASE_IMAGE=seaworthy-base:bookworm
 fi
 docker buildx version >/dev/null 2>&1 || export DOCKER_BUILDKIT=0
-docker build -q -t seaworthy-systemd --build-arg "BASE_IMAGE=${BASE_IMAGE:-node:24-bookworm-slim}" tools/scenarios/systemd
+docker build -q -t seaworthy-systemd --build-arg "BASE_IMAGE=${BASE_IMAGE:-node:26-bookworm-slim}" tools/scenarios/systemd
 
 # SYS_ADMIN is for the mounts of a unit's sandbox, NET_ADMIN for the network namespaces of two more nodes.
 container=$(docker run -d --network none --cgroupns private --memory 2g \

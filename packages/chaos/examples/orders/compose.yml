@@ -1,7 +1,7 @@
 # A shop: the API queues each order in Redis, and a worker charges it in PostgreSQL.
 x-build: &build
   context: .
-  args: { BASE_IMAGE: '${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}' }
+  args: { BASE_IMAGE: '${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}' }
 
 x-app: &app
   build: { <<: *build, target: app }

@@ -4,12 +4,14 @@ import { ChaosError } from '../errors.ts';
 
 /**
  * Dates and times for display. Only this module knows where `Temporal` comes from. It uses the runtime's own
- * implementation if there is one, and otherwise the polyfill, whose instants have only millisecond precision. Nothing
- * is therefore ordered or measured with `Temporal`; the recorder's monotonic clock is used for that.
+ * implementation if there is one. Some builds of Node.js, such as conda-forge's, have none, and get the polyfill, whose
+ * instants have only millisecond precision. Nothing is therefore ordered or measured with `Temporal`; the recorder's
+ * monotonic clock is used for that.
  */
 type TemporalApi = typeof PolyfilledTemporal;
 
-const Temporal: TemporalApi = (globalThis as { Temporal?: TemporalApi }).Temporal ?? PolyfilledTemporal;
+const Temporal: TemporalApi =
+  (globalThis as unknown as { Temporal?: TemporalApi }).Temporal ?? PolyfilledTemporal;
 
 export type Instant = PolyfilledTemporal.Instant;
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Histogram } from './histogram.ts';
 
@@ -11,8 +11,8 @@ function histogramOf(times: readonly number[]): Histogram {
 }
 
 describe('a histogram', () => {
-  it('reports every percentile at most 1 % too high, and never too low', () => {
-    fc.assert(
+  it('reports every percentile at most 1 % too high, and never too low', async () => {
+    await fc.assert(
       fc.property(
         fc.array(time, { minLength: 1, maxLength: 200 }),
         fc.constantFrom(0.1, 1, 50, 90, 99, 99.9, 100),
@@ -59,8 +59,8 @@ describe('a histogram', () => {
     );
   });
 
-  it('loses no data when it is merged or sent through JSON', () => {
-    fc.assert(
+  it('loses no data when it is merged or sent through JSON', async () => {
+    await fc.assert(
       fc.property(fc.array(time), fc.array(time), (left, right) => {
         const both = histogramOf([...left, ...right]).toJSON();
         const merged = histogramOf(left);

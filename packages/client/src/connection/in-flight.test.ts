@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Call } from './call.ts';
 import { InFlight } from './in-flight.ts';
@@ -9,8 +9,8 @@ function callOf(number: number): Call {
 }
 
 describe('the calls in flight', () => {
-  it('are found by their ids, in whatever order they complete', () => {
-    fc.assert(
+  it('are found by their ids, in whatever order they complete', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(3), { maxLength: 600 }), (choices) => {
         const inFlight = new InFlight();
         const model = new Map<number, Call>();

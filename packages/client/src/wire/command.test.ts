@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   COMMAND_HEADER_BYTES,
@@ -114,8 +114,8 @@ describe('the golden encoding of a command', () => {
 });
 
 describe('a command', () => {
-  it('survives a round trip, at any offset in a buffer', () => {
-    fc.assert(
+  it('survives a round trip, at any offset in a buffer', async () => {
+    await fc.assert(
       fc.property(requests, marks, fc.nat(7), (request, mark, offset) => {
         const encoded = encodeCommand(request, mark);
         const room = new Uint8Array(encoded.length + offset);
@@ -126,9 +126,9 @@ describe('a command', () => {
     );
   });
 
-  it('is decoded independently of its neighbours, even after a malformed command', () => {
+  it('is decoded independently of its neighbours, even after a malformed command', async () => {
     const reader = new CommandReader();
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(requests, marks), { maxLength: 5 }),
         fc.uint8Array(),
@@ -152,8 +152,8 @@ describe('a command', () => {
     );
   });
 
-  it('can have its session and time set in place, without any other change', () => {
-    fc.assert(
+  it('can have its session and time set in place, without any other change', async () => {
+    await fc.assert(
       fc.property(
         requests,
         marks,
@@ -169,7 +169,7 @@ describe('a command', () => {
     );
   });
 
-  it('has only one encoding, so decoding and re-encoding gives the same bytes', () => {
+  it('has only one encoding, so decoding and re-encoding gives the same bytes', async () => {
     const almost = fc
       .tuple(requests, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }))
       .map(([request, changes]) => {
@@ -177,7 +177,7 @@ describe('a command', () => {
         for (const [at, value] of changes) if (at < encoded.length) encoded[at] = value;
         return encoded;
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(almost, fc.uint8Array({ maxLength: 80 })), (garbage) => {
         let command;
         try {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { WireError } from './errors.ts';
 import {
@@ -28,16 +28,16 @@ describe('a frame of items', () => {
     expect(encodeItems(FRAME_REPLIES, [])).toEqual(new Uint8Array([0x82]));
   });
 
-  it('survives a round trip', () => {
-    fc.assert(
+  it('survives a round trip', async () => {
+    await fc.assert(
       fc.property(items, (given) => {
         expect(decodeItems(encodeItems(FRAME_REPLIES, given))).toEqual(given);
       }),
     );
   });
 
-  it('is refused if it is truncated anywhere but between two items', () => {
-    fc.assert(
+  it('is refused if it is truncated anywhere but between two items', async () => {
+    await fc.assert(
       fc.property(items, fc.nat(), (given, cut) => {
         const frame = encodeItems(FRAME_REQUESTS, given);
         const part = frame.subarray(0, 1 + (cut % frame.length));
@@ -50,8 +50,8 @@ describe('a frame of items', () => {
     );
   });
 
-  it('of arbitrary bytes is either decoded or refused, and causes no other error', () => {
-    fc.assert(
+  it('of arbitrary bytes is either decoded or refused, and causes no other error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (garbage) => {
         try {
           decodeItems(garbage);
@@ -90,8 +90,8 @@ describe('a welcome', () => {
     expect(() => decodeWelcome(frame)).toThrow(WireError);
   });
 
-  it('of arbitrary JSON is either decoded or refused, and causes no other error', () => {
-    fc.assert(
+  it('of arbitrary JSON is either decoded or refused, and causes no other error', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         try {
           decodeWelcome(frameOf(value));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ERROR_CODES, WireError } from './errors.ts';
 import { decodeReply, encodeAnswer, encodeRefusal, isRefusalRetryable, type Answer } from './reply.ts';
@@ -38,8 +38,8 @@ describe('an answer', () => {
     );
   });
 
-  it('survives a round trip', () => {
-    fc.assert(
+  it('survives a round trip', async () => {
+    await fc.assert(
       fc.property(answers, (answer) => {
         expect(decodeReply(encodeAnswer(answer))).toEqual({ ok: true, answer });
       }),
@@ -59,9 +59,9 @@ describe('an answer', () => {
 });
 
 describe('a refusal', () => {
-  it('survives a round trip', () => {
+  it('survives a round trip', async () => {
     const text = fc.option(fc.string({ unit: 'binary' }));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...ERROR_CODES),
         fc.string(),
@@ -100,13 +100,13 @@ describe('a refusal', () => {
 });
 
 describe('a reply of any bytes', () => {
-  it('is either decoded or refused, and causes no other error', () => {
+  it('is either decoded or refused, and causes no other error', async () => {
     const headed = fc.tuple(fc.constantFrom(0, 1), fc.uint8Array({ maxLength: 60 }));
     const garbage = fc.oneof(
       fc.uint8Array({ maxLength: 60 }),
       headed.map(([status, rest]) => new Uint8Array([status, ...rest])),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(garbage, (bytes) => {
         try {
           decodeReply(bytes);

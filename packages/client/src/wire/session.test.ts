@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Session } from './session.ts';
 
@@ -25,8 +25,8 @@ describe('Session', () => {
     }).toThrow(RangeError);
   });
 
-  it('keeps the floor at the lowest open command, whatever the order they finish in', () => {
-    fc.assert(
+  it('keeps the floor at the lowest open command, whatever the order they finish in', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.option(fc.nat()), { maxLength: 200 }), (steps) => {
         const session = new Session(1);
         const open = new Set<number>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { WireError } from './errors.ts';
@@ -135,9 +135,9 @@ function survives(
 const spoilt = fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { minLength: 1, maxLength: 3 });
 
 describe('transactions, their results, and watches', () => {
-  it('survive a round trip', () => {
+  it('survive a round trip', async () => {
     const changes = fc.array(fc.record({ item, previous: fc.option(item) }));
-    fc.assert(
+    await fc.assert(
       fc.property(transaction, outcomes, watch, changes, (each, came, watched, changed) => {
         expect(decodeTransaction(encodeTransaction(each))).toEqual(each);
         expect(decodeOutcomes(encodeOutcomes(came))).toEqual(came);
@@ -149,8 +149,8 @@ describe('transactions, their results, and watches', () => {
     );
   });
 
-  it('are either decoded or refused if their bytes are corrupted', () => {
-    fc.assert(
+  it('are either decoded or refused if their bytes are corrupted', async () => {
+    await fc.assert(
       fc.property(transaction, outcomes, watch, spoilt, (each, came, watched, changes) => {
         survives(decodeTransaction, encodeTransaction(each), changes);
         survives(decodeOutcomes, encodeOutcomes(came), changes);
@@ -160,8 +160,8 @@ describe('transactions, their results, and watches', () => {
     );
   });
 
-  it('have only one encoding', () => {
-    fc.assert(
+  it('have only one encoding', async () => {
+    await fc.assert(
       fc.property(transaction, spoilt, (each, changes) => {
         const encoded = encodeTransaction(each);
         for (const [at, value] of changes) if (at < encoded.length) encoded[at] = value;

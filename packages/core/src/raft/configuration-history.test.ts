@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { ConfigurationHistory } from './configuration-history.ts';
@@ -143,12 +143,12 @@ describe('after any sequence of operations', () => {
     }
   }
 
-  it('the history has, at every index, the configuration that a search of the log finds', () => {
+  it('the history has, at every index, the configuration that a search of the log finds', async () => {
     const step = fc.record({
       kind: fc.constantFrom('append', 'configuration', 'truncate', 'snapshot'),
       where: fc.nat(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         const plain = new Plain();
         const some = new ConfigurationHistory(plain.at(0), logIndex(0), []);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import {
@@ -124,8 +124,8 @@ describe('a configuration', () => {
     expect(whyNoConfiguration({ ...configuration([]), addresses })).not.toBeNull();
   });
 
-  it('survives a round trip through its encoding', () => {
-    fc.assert(
+  it('survives a round trip through its encoding', async () => {
+    await fc.assert(
       fc.property(anyConfiguration, (value) => {
         expect(whyNoConfiguration(value)).toBeNull();
         expect(decodeConfiguration(encodeConfiguration(value))).toEqual(value);
@@ -141,8 +141,8 @@ describe('a configuration', () => {
     expect(decodeConfiguration(bytes('{"__proto__":{"voters":[]}}'))).toMatch(/^unknown field "__proto__"/);
   });
 
-  it('is never decoded as an invalid configuration from truncated or corrupted bytes', () => {
-    fc.assert(
+  it('is never decoded as an invalid configuration from truncated or corrupted bytes', async () => {
+    await fc.assert(
       fc.property(anyConfiguration, fc.nat(), fc.integer({ min: 1, max: 255 }), (value, where, change) => {
         const data = encodeConfiguration(value);
         expect(typeof decodeConfiguration(data.subarray(0, where % data.length))).toBe('string');

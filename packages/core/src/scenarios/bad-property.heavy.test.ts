@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { ScriptedCluster } from '../testing/scripted-cluster.ts';
@@ -59,8 +59,8 @@ describe('whatever messages a node receives', () => {
 
   it.each(Object.keys(SCENES))(
     'the node does not throw, and keeps its committed entries (initial state: %s)',
-    (scene) => {
-      fc.assert(
+    async (scene) => {
+      await fc.assert(
         fc.property(fc.array(act, { maxLength: 80, size: 'max' }), (acts) => {
           const nonsense = new Nonsense(SCENES[scene] as () => ScriptedCluster);
           for (const one of acts) nonsense.do(one);

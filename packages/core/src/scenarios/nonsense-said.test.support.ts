@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 import { configuration, encodeConfiguration } from '../raft/configuration.ts';
 import { NO_NUMBERS } from '../testing/internal/absurd.ts';

@@ -47,10 +47,10 @@ async function serve(disk: Disk, onFailure?: (error: Error) => void): Promise<Kv
   return server;
 }
 
-function put({ clientUrl }: KvServer, value: string): Promise<Response> {
+function put({ clientUrl }: KvServer, value: string, headers = {}): Promise<Response> {
   return fetch(`${clientUrl}/v1/kv/a`, {
     method: 'PUT',
-    headers: { 'content-type': 'application/json' },
+    headers: { 'content-type': 'application/json', ...headers },
     body: JSON.stringify({ value }),
   });
 }
@@ -125,8 +125,10 @@ describe('a leader whose disk fills up', () => {
       await until('a write to succeed', () => put(first, '1'), { accept: ({ status }) => status === 200 });
       const leader = first.status()?.leader as string;
       (disks.get(leader) as Disk).mode = 'fills up';
-      // Redirects lead to the current leader.
-      await until('a write to succeed', () => put(first, '2'), { accept: ({ status }) => status === 200 });
+      // A node whose disk is full cannot apply a write that it forwards, so ask for a redirect to the current leader.
+      await until('a write to succeed', () => put(first, '2', { 'seaworthy-pass-on': 'false' }), {
+        accept: ({ status }) => status === 200,
+      });
       await first.ready();
       expect(first.status()?.leader).not.toBe(leader);
     } finally {

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { hrefOf, parseRoute } from './route.ts';
 
-it('any key survives a round trip through the URL', () => {
-  fc.assert(
+it('any key survives a round trip through the URL', async () => {
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.string({ unit: 'binary' })), (key) => {
       const { hash } = new URL(hrefOf('keys', { key, prefix: undefined }), 'http://localhost/kv/');
       expect(parseRoute(hash)).toEqual({ path: 'keys', params: { key } });

@@ -110,7 +110,7 @@ async function bundle(
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     logLevel: 'error',
     plugins: bug === undefined ? [] : [planting(src, bug, planted)],
   });

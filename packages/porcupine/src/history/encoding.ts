@@ -112,7 +112,7 @@ async function* gunzip(head: Uint8Array, rest: AsyncIterable<Uint8Array>): Async
   }
   // Each write is awaited, because `pipeThrough` would read thousands of chunks ahead in Node.js.
   const feed = async (): Promise<void> => {
-    for await (const chunk of source()) await writer.write(chunk);
+    for await (const chunk of source()) await writer.write(chunk as Uint8Array<ArrayBuffer>);
     await writer.close();
   };
   // The reading side reports what goes wrong.

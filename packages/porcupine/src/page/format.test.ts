@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { count } from './format.ts';
 
-it('count formats numbers as Intl.NumberFormat does', () => {
+it('count formats numbers as Intl.NumberFormat does', async () => {
   const { format } = new Intl.NumberFormat('en-US');
   const thousandths = fc.integer({ min: -1e12, max: 1e12 }).map((number) => number / 1_000);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.maxSafeInteger(), thousandths), (number) => {
       expect(count(number)).toBe(format(number));
     }),

@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { check } from '../check.ts';
 import { kv } from '../models/register/kv.ts';
@@ -58,11 +58,11 @@ describe('renderPicture', () => {
 });
 
 describe('escaping', () => {
-  it('of JSON leaves no character that is special in HTML or JavaScript, and preserves the value', () => {
+  it('of JSON leaves no character that is special in HTML or JavaScript, and preserves the value', async () => {
     const hostile = fc.array(
       fc.constantFrom('<', '>', '&', '</script', '<!--', ']]>', '\u2028', '\u2029', '"', '\\', 'a'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(hostile, fc.jsonValue()), (value) => {
         const text = escapeJson(value);
         expect(text).not.toMatch(/[<>&\u2028\u2029]/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { jsonChecksum, jsonChecksumInPieces } from './json-checksum.ts';
@@ -49,8 +49,8 @@ function nested(depth: number): unknown {
 }
 
 describe('writing and reading JSON in pieces', () => {
-  it('writes text from which JSON.parse restores the value', () => {
-    fc.assert(
+  it('writes text from which JSON.parse restores the value', async () => {
+    await fc.assert(
       fc.property(json, pieceSize, (value, size) => {
         const written = Buffer.concat(finish(writeJson(value, size)).value).toString();
         assert.equal(JSON.stringify(JSON.parse(written)), JSON.stringify(value));
@@ -60,7 +60,7 @@ describe('writing and reading JSON in pieces', () => {
 
   it('reads the text that JSON.stringify writes', async () => {
     await fc.assert(
-      fc.asyncProperty(json, pieceSize, pieceSize, fc.nat(1), async (value, size, chunk, indent) => {
+      fc.property(json, pieceSize, pieceSize, fc.nat(1), async (value, size, chunk, indent) => {
         const read = await readJson(chunksOf(JSON.stringify(value, null, indent), chunk), size);
         assert.equal(JSON.stringify(read), JSON.stringify(value));
       }),
@@ -108,8 +108,8 @@ describe('writing and reading JSON in pieces', () => {
 });
 
 describe('the checksum of JSON', () => {
-  it('is the same after a restore, for any order of keys and any piece size', () => {
-    fc.assert(
+  it('is the same after a restore, for any order of keys and any piece size', async () => {
+    await fc.assert(
       fc.property(json, pieceSize, (value, size) => {
         const other = withKeysReversed(JSON.parse(JSON.stringify(value)));
         assert.equal(finish(jsonChecksumInPieces(value, size)).value, jsonChecksum(other));

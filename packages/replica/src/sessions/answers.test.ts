@@ -1,5 +1,5 @@
 import { liveBytes } from '@seaworthy/test-support';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { Answers } from './answers.ts';
@@ -22,8 +22,8 @@ const steps = fc.array(
 );
 
 describe('the answers of a session', () => {
-  it('behave like a Map, including their order', () => {
-    fc.assert(
+  it('behave like a Map, including their order', async () => {
+    await fc.assert(
       fc.property(steps, (plan) => {
         let floor = 1;
         const answers = new Answers(floor, bytesIn);

@@ -3,7 +3,7 @@
  * uses them.
  */
 import { isIP } from 'node:net';
-import { Duplex, PassThrough } from 'node:stream';
+import { duplexPair } from 'node:stream';
 import { connect, createServer, type ConnectionOptions, type TlsOptions, type TLSSocket } from 'node:tls';
 
 import { SERVER_REMEDIES, type Remedies } from '../util/remedies.ts';
@@ -92,11 +92,7 @@ async function handshake(
   judge: (accepted: TLSSocket) => string | null,
   remedies: Remedies,
 ): Promise<string | null> {
-  const [up, down] = [new PassThrough(), new PassThrough()];
-  const ends = [
-    Duplex.from({ readable: up, writable: down }),
-    Duplex.from({ readable: down, writable: up }),
-  ] as const;
+  const ends = duplexPair();
   try {
     return await new Promise<string | null>((resolve) => {
       const fail = ({ code = '', message }: NodeJS.ErrnoException): void =>

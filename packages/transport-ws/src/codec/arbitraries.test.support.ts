@@ -1,5 +1,5 @@
 import type { AppendRequest, Entry, EntryKind, LogIndex, LogPosition, Message, Term } from '@seaworthy/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 const NUMBERS_WORTH_A_LOOK = [0, 1, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER];
 

@@ -1,5 +1,5 @@
 import { term, type Message } from '@seaworthy/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { TransportError } from '../errors.ts';
@@ -25,8 +25,8 @@ function expectBadFrame(run: () => unknown): void {
 }
 
 describe('frames', () => {
-  it('carry several messages in order', () => {
-    fc.assert(
+  it('carry several messages in order', async () => {
+    await fc.assert(
       fc.property(fc.array(message, { minLength: 1, maxLength: 6 }), (messages) => {
         const { kind, body } = openFrame(encodeMessages(messages));
         expect(kind).toBe('messages');
@@ -35,8 +35,8 @@ describe('frames', () => {
     );
   });
 
-  it('carry a single number exactly', () => {
-    fc.assert(
+  it('carry a single number exactly', async () => {
+    await fc.assert(
       fc.property(u53, fc.constantFrom('credit' as const, 'end' as const), (value, kind) => {
         const frame = openFrame(buildNumberFrame(kind, value));
         expect(frame.kind).toBe(kind);
@@ -53,8 +53,8 @@ describe('frames', () => {
     expect([kind, ...body]).toEqual(['chunk', 7, 8, 9]);
   });
 
-  it('fail only with bad_frame when they consist of random bytes', () => {
-    fc.assert(
+  it('fail only with bad_frame when they consist of random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
         expectBadFrame(() => openFrame(bytes));
         expectBadFrame(() => decodeMessages(bytes));
@@ -64,8 +64,8 @@ describe('frames', () => {
     );
   });
 
-  it('are refused as a whole when one of their messages is truncated', () => {
-    fc.assert(
+  it('are refused as a whole when one of their messages is truncated', async () => {
+    await fc.assert(
       fc.property(
         fc.array(message, { minLength: 1, maxLength: 4 }),
         fc.integer({ min: 1, max: 9 }),

@@ -1,5 +1,5 @@
 import { logIndex, term, type AppendRequest, type Message } from '@seaworthy/core';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { TransportError } from '../errors.ts';
@@ -148,8 +148,8 @@ describe('encodeMessage and decodeMessage', () => {
     expect(decodeMessage(fromHex(hex))).toEqual(expected);
   });
 
-  it('are inverses of each other, and encodedMessageSize predicts the size', () => {
-    fc.assert(
+  it('are inverses of each other, and encodedMessageSize predicts the size', async () => {
+    await fc.assert(
       fc.property(message, (original) => {
         const bytes = encodeMessage(original);
         expect(bytes.byteLength).toBe(encodedMessageSize(original));
@@ -167,8 +167,8 @@ describe('encodeMessage and decodeMessage', () => {
 });
 
 describe('decodeMessage', () => {
-  it('returns a message or fails with bad_frame when it is given random bytes', () => {
-    fc.assert(
+  it('returns a message or fails with bad_frame when it is given random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.integer({ min: 0, max: 16 }), (bytes, type) => {
         expectUnderstood(bytes);
         // Most random inputs already fail on the version or the type, so also try them with a valid prefix.
@@ -178,8 +178,8 @@ describe('decodeMessage', () => {
     );
   });
 
-  it('returns a message or fails with bad_frame when bits are flipped', () => {
-    fc.assert(
+  it('returns a message or fails with bad_frame when bits are flipped', async () => {
+    await fc.assert(
       fc.property(message, fc.array(fc.nat(), { minLength: 1, maxLength: 4 }), (original, flips) => {
         const bytes = encodeMessage(original);
         for (const flip of flips) {
@@ -192,8 +192,8 @@ describe('decodeMessage', () => {
     );
   });
 
-  it('refuses a message that is truncated or has trailing bytes', () => {
-    fc.assert(
+  it('refuses a message that is truncated or has trailing bytes', async () => {
+    await fc.assert(
       fc.property(
         message,
         fc.nat(),

@@ -44,7 +44,7 @@ beforeEach(async () => {
   const { port } = b.address();
   proxy = createServer((near) => {
     const far = connect(port, '127.0.0.1');
-    near.on('data', (bytes) => {
+    near.on('data', (bytes: Buffer) => {
       const at = altered < 3 ? bytes.indexOf(MARK) : -1;
       if (at !== -1) {
         altered++;

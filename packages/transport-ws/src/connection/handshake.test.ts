@@ -1,6 +1,6 @@
 import { nodeId, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { buildFrame, openFrame } from '../codec/frame.ts';
@@ -227,9 +227,9 @@ describe('the handshake', () => {
       expect([change, failure(() => acceptor().receive(altered(change)))]).toEqual([change, 'bad_frame']);
   });
 
-  it('fails with a typed error on garbage input', () => {
+  it('fails with a typed error on garbage input', async () => {
     const greeting = dialler().greeting();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), fc.nat(), (bytes, bit) => {
         expect(failure(() => acceptor().receive(bytes))).not.toBe('none');
         const flipped = new Uint8Array(greeting);

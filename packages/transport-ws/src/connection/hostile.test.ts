@@ -162,7 +162,7 @@ async function recordTo(port: number): Promise<{
   const passed: Buffer[] = [];
   const server = createServer((near) => {
     const far = connect(port, '127.0.0.1');
-    near.on('data', (bytes) => passed.push(bytes));
+    near.on('data', (bytes: Buffer) => passed.push(bytes));
     near.pipe(far).pipe(near);
     for (const socket of [near, far]) socket.on('error', () => undefined);
   });

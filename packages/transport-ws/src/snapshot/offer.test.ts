@@ -1,6 +1,6 @@
 import { logIndex, nodeId, term, type SnapshotOffer } from '@seaworthy/core';
 import { configuration } from '@seaworthy/core/internal';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { openFrame } from '../codec/frame.ts';
@@ -49,12 +49,12 @@ describe('readOffer', () => {
     );
   });
 
-  it('returns an offer or fails with bad_frame, whatever bytes or JSON it is given', () => {
+  it('returns an offer or fails with bad_frame, whatever bytes or JSON it is given', async () => {
     const bytes = fc.oneof(
       fc.uint8Array({ maxLength: 100 }),
       fc.json().map((text) => new TextEncoder().encode(text)),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(bytes, (body) => {
         try {
           readOffer(body, 1_000);

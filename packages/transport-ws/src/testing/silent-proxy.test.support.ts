@@ -59,7 +59,7 @@ export class SilentProxy {
   #join(from: Socket, to: Socket): void {
     this.#sockets.add(from);
     let passed = 0;
-    from.on('data', (chunk) => {
+    from.on('data', (chunk: Buffer) => {
       to.write(chunk);
       passed += chunk.byteLength;
       if (this.#throttle === null || passed < this.#throttle.bytes) return;

@@ -1,6 +1,6 @@
 # The services that the applications extend.
 x-base: &base
-  BASE_IMAGE: '${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}'
+  BASE_IMAGE: '${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}'
 
 services:
   app:

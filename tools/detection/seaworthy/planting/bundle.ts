@@ -24,7 +24,7 @@ export async function bundle({ packages, entry, outfile, bug }: BundleOptions): 
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20',
+    target: 'node26',
     conditions: ['@seaworthy/source'],
     // Some of the bundled code is CommonJS, and calls `require` for Node's built-in modules.
     banner: {

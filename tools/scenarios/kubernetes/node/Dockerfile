@@ -1,5 +1,5 @@
 # The node of `tools:kubernetes`. Kubernetes, CoreDNS and Helm come from conda-forge, and are mounted into it.
-ARG BASE_IMAGE=node:24-bookworm-slim
+ARG BASE_IMAGE=node:26-bookworm-slim
 
 FROM ${BASE_IMAGE} AS node
 RUN apt-get update && \

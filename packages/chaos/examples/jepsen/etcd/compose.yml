@@ -3,7 +3,7 @@ x-etcd: &etcd
   build:
     context: .
     args:
-      BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}
+      BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}
   restart: unless-stopped
   environment:
     ETCD_DATA_DIR: /data

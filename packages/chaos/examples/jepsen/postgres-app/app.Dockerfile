@@ -1,4 +1,4 @@
-ARG BASE_IMAGE=node:24-bookworm-slim
+ARG BASE_IMAGE=node:26-bookworm-slim
 FROM $BASE_IMAGE
 WORKDIR /app
 RUN npm install pg@8.23.1

@@ -1,6 +1,6 @@
 # An HTTP application in front of PostgreSQL.
 x-args: &args
-  BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}
+  BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}
 
 services:
   db:

@@ -2,7 +2,7 @@
 x-build: &build
   context: .
   args:
-    BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:24-bookworm-slim}
+    BASE_IMAGE: ${SEAWORTHY_BASE_IMAGE:-node:26-bookworm-slim}
 
 x-redis: &redis
   build: *build

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { FAULT_KINDS, type FaultKind } from './faults/kinds.ts';
@@ -15,8 +15,8 @@ describe('a plan', () => {
     expect(plan(7)).not.toEqual(plan(8));
   });
 
-  it('of a minute or more contains every fault that a default run needs', () => {
-    fc.assert(
+  it('of a minute or more contains every fault that a default run needs', async () => {
+    await fc.assert(
       fc.property(seeds, fc.integer({ min: 60_000, max: 75_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });
         const kinds = kindsOf(plan);
@@ -40,8 +40,8 @@ describe('a plan', () => {
     ).toThrow('partition-one cannot be planned: it needs at least 2 nodes');
   });
 
-  it('has one fault at a time, with quiet periods in between', () => {
-    fc.assert(
+  it('has one fault at a time, with quiet periods in between', async () => {
+    await fc.assert(
       fc.property(seeds, fc.integer({ min: 20_000, max: 600_000 }), (seed, durationMs) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs });
         let last = 0;
@@ -56,8 +56,8 @@ describe('a plan', () => {
     );
   });
 
-  it('contains exactly the requested kinds of fault', () => {
-    fc.assert(
+  it('contains exactly the requested kinds of fault', async () => {
+    await fc.assert(
       fc.property(seeds, fc.subarray([...FAULT_KINDS]), (seed, kinds) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs: 90_000, kinds });
         expect(new Set(kindsOf(plan))).toEqual(new Set(kinds));
@@ -93,8 +93,8 @@ describe('a plan', () => {
     );
   });
 
-  it('never asks a monotonic clock to go back', () => {
-    fc.assert(
+  it('never asks a monotonic clock to go back', async () => {
+    await fc.assert(
       fc.property(seeds, (seed) => {
         const plan = planFaults({ seed, nodes: NODES, durationMs: 300_000, electionTimeoutMs: 1000 });
         for (const { action } of plan) {

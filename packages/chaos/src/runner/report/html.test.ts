@@ -1,13 +1,13 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { assertInline, contentSecurityPolicy, escapeHtml, escapeJson } from './html.ts';
 
 describe('escapeJson', () => {
-  it('escapes all characters that HTML or JavaScript would interpret, and keeps the value', () => {
+  it('escapes all characters that HTML or JavaScript would interpret, and keeps the value', async () => {
     const hostile = fc.array(
       fc.constantFrom('<', '>', '&', '</script', '<!--', ']]>', '\u2028', '\u2029', '"', '\\', 'a'),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(hostile, fc.jsonValue()), (value) => {
         const text = escapeJson(value);
         expect(text).not.toMatch(/[<>&\u2028\u2029]/);

@@ -30,7 +30,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
 
     beforeAll(async () => {
       folder = await temporaryFolder('seaworthy-echo-');
-      const image = (await baseImage()) ?? 'node:24-bookworm-slim';
+      const image = (await baseImage()) ?? 'node:26-bookworm-slim';
       const nodes = JSON.stringify({
         n1: { host: 'n1', ports: ECHO_PORTS },
         n2: { host: 'n2', ports: ECHO_PORTS },

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { JsonReader } from './json-reader.ts';
 
-it('JsonReader reads the same values as JSON.parse', () => {
-  fc.assert(
+it('JsonReader reads the same values as JSON.parse', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }), fc.nat(2), (value, spaces) => {
       const json = JSON.stringify(value, null, spaces);
       const reader = new JsonReader(Buffer.from(json), { exactNumbers: true });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { splitWords } from './words.ts';
 
@@ -53,9 +53,9 @@ describe('splitWords', () => {
     expect(warnings).toHaveLength(count);
   });
 
-  it('returns the original words from a line in which each word is quoted', () => {
+  it('returns the original words from a line in which each word is quoted', async () => {
     const quote = (word: string): string => `'${word.replaceAll("'", `'"'"'`)}'`;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.string()), (words) => {
         expect(splitWords(words.map(quote).join(' '))).toEqual(words);
       }),

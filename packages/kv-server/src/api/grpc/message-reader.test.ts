@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 
 import { VirtualClock } from '@seaworthy/core/testing';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { RequestMemory } from '../../admission/request-memory.ts';
@@ -42,7 +42,7 @@ it('the reader reserves no memory for further messages once the call has ended',
 it('the reader yields the same messages however the bytes are split', async () => {
   const messages = fc.array(fc.tuple(fc.nat(3_000), fc.boolean()), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
+    fc.property(messages, fc.oneof(fc.nat(6), fc.nat(5_000)), async (drawn, step) => {
       const { memory, reader, heard, finish } = setUp();
       const sent = drawn.map(([length], at) => Buffer.alloc(length, at));
       const bytes = Buffer.concat(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import * as messages from '../etcd/messages.ts';
@@ -48,8 +48,8 @@ const value = fc.record({
 });
 
 describe('protobuf messages', () => {
-  it('are unchanged by a round trip through protobuf or JSON', () => {
-    fc.assert(
+  it('are unchanged by a round trip through protobuf or JSON', async () => {
+    await fc.assert(
       fc.property(value, (draft) => {
         const read = type.decode(type.encode(draft));
         expect({ ...read, data: Buffer.from(read.data) }).toEqual(draft);
@@ -66,9 +66,9 @@ describe('protobuf messages', () => {
     expect(messages.leaseGrantRequest.encode({ TTL: -1 }).toString('hex')).toBe('08ffffffffffffffffff01');
   });
 
-  it('cause no error other than GrpcError when arbitrary bytes are decoded', () => {
+  it('cause no error other than GrpcError when arbitrary bytes are decoded', async () => {
     const transaction = messages.txnRequest;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (encoded) => {
         try {
           transaction.decode(Buffer.from(encoded));

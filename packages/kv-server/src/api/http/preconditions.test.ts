@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { RAW, setUp } from '../../testing/http-api.ts';
@@ -30,7 +30,7 @@ describe('If-Match and If-None-Match', () => {
     await upgraded();
     const list = fc.option(fc.constantFrom(...LISTS));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...WRITES),
         fc.boolean(),
         list,

@@ -48,7 +48,7 @@ type Described = Pick<RouteConfig, 'path' | 'request'>;
 export function refuseUnknownQuery(route: Described, { req }: Context): void {
   if (!req.url.includes('?')) return;
   const known = fieldsOf(route.request?.query);
-  for (const [name, values] of Object.entries(req.queries())) {
+  for (const [name, values = []] of Object.entries(req.queries())) {
     if (!known.includes(name)) {
       const shown = JSON.stringify(name.slice(0, MAX_NAME_CHARACTERS));
       throw new HttpError(

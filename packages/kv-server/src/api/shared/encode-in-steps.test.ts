@@ -1,5 +1,5 @@
 import { encodeCommand, encodeTransaction, type Transaction } from '@seaworthy/client/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { bytesOf, encodeCommandInSteps, encodeTransactionInSteps } from './encode-in-steps.ts';
@@ -34,7 +34,7 @@ it('encoding in steps gives the same bytes as encoding all at once', async () =>
     else: [...outer.else, { do: 'choose', ...inner }],
   }));
   await fc.assert(
-    fc.asyncProperty(transaction, async (each) => {
+    fc.property(transaction, async (each) => {
       const body = encodeTransaction(each);
       const same = await encodeTransactionInSteps(each, now);
       expect(Buffer.compare(same, body)).toBe(0);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { readDocument, type JsonDocument } from './json-document.ts';
@@ -23,7 +23,7 @@ describe('a large JSON document', () => {
   it('is parsed to the same value as with JSON.parse', async () => {
     const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme' }).filter((each) => each !== undefined);
     await fc.assert(
-      fc.asyncProperty(value, text, fc.constantFrom(undefined, 2), async (short, word, spaces) => {
+      fc.property(value, text, fc.constantFrom(undefined, 2), async (short, word, spaces) => {
         const long = word.padEnd(100, 'x').repeat(200);
         const json = JSON.stringify({ short, long }, null, spaces);
         const escaped = json.replaceAll(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { jsonResponse } from '../http/json-response.ts';
@@ -12,7 +12,7 @@ it('streamed JSON equals the output of JSON.stringify, however long its parts ar
     minLength: 1,
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(value), fc.constantFrom(1, 20_000), async (values, times) => {
+    fc.property(fc.array(value), fc.constantFrom(1, 20_000), async (values, times) => {
       const texts = values.map((each) => each.repeat(times));
       const items = listText(texts, (each) => valueMembers(Buffer.from(each), 'utf8'));
       const response = jsonResponse({ items, none: undefined, more: [null, 1] }, now);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { fromLongBase64, toBytes } from './values.ts';
@@ -24,7 +24,7 @@ it('the decoder accepts only valid base64, in both short and long text', async (
     }
   };
   await fc.assert(
-    fc.asyncProperty(almost, fc.constantFrom(0, 16_384, 16_385), async (text, groups) => {
+    fc.property(almost, fc.constantFrom(0, 16_384, 16_385), async (text, groups) => {
       const expected = BASE64.test(text) ? Buffer.from(text, 'base64') : null;
       expect(read(text)).toEqual(expected);
       const long = 'QUJD'.repeat(groups) + text;

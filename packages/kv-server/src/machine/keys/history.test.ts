@@ -1,5 +1,5 @@
 import { decodeOutcomes, encodeOutcomes } from '@seaworthy/client/wire';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { recordOf } from '../../testing/record-of.ts';
@@ -110,8 +110,8 @@ function copyOf(store: KeyValueStore): KeyValueStore {
 }
 
 describe('the history of a store', () => {
-  it('returns the keys as they were at every revision that is not compacted', () => {
-    fc.assert(
+  it('returns the keys as they were at every revision that is not compacted', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 250, size: 'max' }), (steps) => {
         let store = new KeyValueStore([3, 4], 0, new RecordPages(0));
         store.keepHistory();

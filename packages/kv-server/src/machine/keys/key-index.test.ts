@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { keyHash, type HashSecret } from './key-hash.ts';
@@ -29,7 +29,7 @@ function locationIn(index: KeyIndex, key: Uint8Array): number | undefined {
 }
 
 describe('KeyIndex', () => {
-  it('agrees with a Map while colliding keys are added and removed', () => {
+  it('agrees with a Map while colliding keys are added and removed', async () => {
     expect(CROWDED.length).toBeGreaterThan(150);
     const steps = fc.array(
       fc.record({
@@ -38,7 +38,7 @@ describe('KeyIndex', () => {
       }),
       { maxLength: 400, size: 'max' },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const index = indexOf(CROWDED);
         /** Maps each key's position in `CROWDED` to its location and its number. */

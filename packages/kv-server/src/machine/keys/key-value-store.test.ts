@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SeededRandom } from '@seaworthy/core/testing';
 import { describe, expect, it } from 'vitest';
 
@@ -77,8 +77,8 @@ function change(model: Model, revision: number, name: string, value: string): vo
 }
 
 describe('KeyValueStore', () => {
-  it('behaves like a Map, and its captures are unaffected by later changes', () => {
-    fc.assert(
+  it('behaves like a Map, and its captures are unaffected by later changes', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 300, size: 'max' }), fc.nat({ max: 200 }), (steps, fill) => {
         const store = new KeyValueStore([3, 4], 0, new RecordPages(0));
         const model: Model = new Map();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { logIndex, term, type Entry } from '@seaworthy/core';
 import {
   encodeCommand,
@@ -87,8 +87,8 @@ async function restored(all: Uint8Array, chunkBytes = 65_536): Promise<KvStateMa
 }
 
 describe('replicas', () => {
-  it('that apply the same log behave identically, however the log is batched', () => {
-    fc.assert(
+  it('that apply the same log behave identically, however the log is batched', async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 10 }), (list, batch) => {
         const [one, other] = [new KvStateMachine(), new KvStateMachine()];
         const log = toLog(list);
@@ -104,7 +104,7 @@ describe('replicas', () => {
 
   it('that start from a snapshot give the same answers as replicas that applied the whole log', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         steps,
         fc.nat({ max: 60 }),
         fc.integer({ min: 1, max: 97 }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import type { CutLink, State } from '../../api/live/live-feed.ts';
@@ -58,8 +58,8 @@ function sceneOf({ prefix, count, sideCount, draws, alsoCut, width, height }: Pl
 const wholeOf = ({ width, height }: Layout): Box => ({ x: width / 2, y: height / 2, width, height });
 
 describe('the picture of a cluster', () => {
-  it('has no boxes that overlap, leave the picture or lie on a divider', () => {
-    fc.assert(
+  it('has no boxes that overlap, leave the picture or lie on a divider', async () => {
+    await fc.assert(
       fc.property(plans, (plan) => {
         const { names, layout, broken, arrows } = sceneOf(plan);
         const nodes = [...layout.nodes.values()];
@@ -82,8 +82,8 @@ describe('the picture of a cluster', () => {
     );
   });
 
-  it('stops exactly the messages whose link is cut, before they reach the other side', () => {
-    fc.assert(
+  it('stops exactly the messages whose link is cut, before they reach the other side', async () => {
+    await fc.assert(
       fc.property(plans, (plan) => {
         const { cut, layout, arrows } = sceneOf(plan);
         for (const { message, isStopped, path } of arrows) {

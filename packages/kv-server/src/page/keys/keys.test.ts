@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { decode, encode, isUtf8, type Bytes } from './bytes.ts';
@@ -42,8 +42,8 @@ const anyValue = fc.oneof(
 const inTextarea = (text: string): string => text.replaceAll(/\r\n?/g, '\n');
 
 describe('the editor', () => {
-  it('changes only what was typed', () => {
-    fc.assert(
+  it('changes only what was typed', async () => {
+    await fc.assert(
       fc.property(anyValue, anyValue, (left, right) => {
         const draft = draftOf(`${left}<old>${right}`);
         const text = inTextarea(draft.text);
@@ -83,8 +83,8 @@ describe('a value', () => {
     expect(describeValue('a\r\nb\n')).toBe('UTF-8 text, LF and CRLF line ends, ends with a line end');
   });
 
-  it('is decoded as Node decodes it', () => {
-    fc.assert(
+  it('is decoded as Node decodes it', async () => {
+    await fc.assert(
       fc.property(anyValue, (value) => {
         const text = Buffer.from(value, 'latin1').toString();
         expect(isUtf8(value) ? decode(value) : null).toBe(text.includes('\ufffd') ? null : text);
@@ -95,11 +95,11 @@ describe('a value', () => {
 });
 
 describe('two texts', () => {
-  it('give a diff from which both can be rebuilt', () => {
+  it('give a diff from which both can be rebuilt', async () => {
     const text = fc
       .array(fc.constantFrom('a', 'b', 'c', ''), { minLength: 1, maxLength: 12 })
       .map((all) => all.join('\n'));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (before, after) => {
         const lines = compareLines(before, after);
         const without = (kind: string): string =>
@@ -118,9 +118,9 @@ describe('two texts', () => {
 });
 
 describe('a line at the prompt', () => {
-  it('is read as it was typed', () => {
+  it('is read as it was typed', async () => {
     expect(readLine(' put  "a b" \'{"c": 1}\' ')).toEqual(['put', 'a b', '{"c": 1}']);
-    fc.assert(
+    await fc.assert(
       fc.property(anyValue, fc.string(), (key, value) => {
         expect(readLine(`put ${typed(key)} ${typed(value)}`)).toEqual(['put', key, value]);
         expect(readKeyText(keyText(key))).toBe(key);
@@ -171,7 +171,7 @@ describe('the list', () => {
       { minLength: 200, maxLength: 500 },
     );
     await fc.assert(
-      fc.asyncProperty(keys, fc.constantFrom('', '\xff'), fc.boolean(), async (all, prefix, isFlat) => {
+      fc.property(keys, fc.constantFrom('', '\xff'), fc.boolean(), async (all, prefix, isFlat) => {
         const store = storeOf(all);
         const read = (page: Partial<ListRequest>): Promise<Listing> =>
           readListing(store, { ...FIRST, prefix, isFlat, ...page });

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { placePoints } from './points.ts';
 
 describe('the linearization points of an order', () => {
-  it('lie within the intervals of their operations, and follow the order', () => {
+  it('lie within the intervals of their operations, and follow the order', async () => {
     // Each interval is built around a known point, so a valid choice of points always exists.
     const interval = fc.tuple(fc.nat(1000), fc.nat(300), fc.nat(300));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(interval, { maxLength: 40 }), (made) => {
         const sorted = made.toSorted(([a], [b]) => a - b);
         const begins = Float64Array.from(sorted, ([at, before]) => at - before);

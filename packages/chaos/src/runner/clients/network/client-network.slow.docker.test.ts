@@ -22,7 +22,7 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')(
     ])('is reached by a program %s', async (_, fields) => {
       const folder = await temporaryFolder('seaworthy-shop-');
       onTestFinished(() => folder.remove());
-      const image = (await baseImage()) ?? 'node:24-bookworm-slim';
+      const image = (await baseImage()) ?? 'node:26-bookworm-slim';
       const service = (role: string, port: string): object => ({
         image,
         entrypoint: ['node', '/shop.mjs', role, '0.0.0.0', port],

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
@@ -40,7 +40,7 @@ const cases = fc.record({
 
 it('a test never exits with 0 once its checker has seen a history with a lost job', async () => {
   let rejections = 0;
-  const property = fc.asyncProperty(
+  const property = fc.property(
     cases,
     async ({ style, final, isApplication, hasLateSetUp, lagMs, lost, losesIn, seed }) => {
       const kept: string[] = [];

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { connect } from 'node:http2';
 import { createServer, type AddressInfo } from 'node:net';
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import { Http2Error } from './errors.ts';
@@ -59,18 +59,18 @@ describe('headers', () => {
       maxLength: 60,
     });
     const name = fc.stringMatching(/^x-[a-z]{1,12}$/);
-    const [requests] = fc.sample(
+    const [requests] = (await fc.sample(
       fc.array(fc.dictionary(name, text, { maxKeys: 6 }), { minLength: 200, maxLength: 200 }),
       { seed: 1, numRuns: 1 },
-    ) as [Record<string, string>[]];
+    )) as [Record<string, string>[]];
     const decoder = new HeaderDecoder(MAX_BYTES);
     for (const [position, block] of (await blocksOf(requests)).entries())
       expect(named(decoder.decode(block))).toMatchObject({ ...requests[position] });
   });
 
-  it('survive a round trip through our own encoder and decoder', () => {
+  it('survive a round trip through our own encoder and decoder', async () => {
     const text = fc.string({ unit: 'binary-ascii', maxLength: 400 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.record({ name: text, value: text })), (headers) => {
         expect(new HeaderDecoder(Infinity).decode(encodeHeaders(headers))).toEqual(headers);
       }),
@@ -88,8 +88,8 @@ describe('headers', () => {
     expect(blocks.map((block) => named(decoder.decode(block))['x']).join('')).toBe('11122332');
   });
 
-  it('made of arbitrary bytes never cause any error other than Http2Error', () => {
-    fc.assert(
+  it('made of arbitrary bytes never cause any error other than Http2Error', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         try {
           new HeaderDecoder(MAX_BYTES).decode(Buffer.from(bytes));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 
 import type { Link } from '../../../environment/environment.ts';
@@ -20,8 +20,8 @@ const isSymmetric = (cut: readonly Link[]): boolean =>
   cut.every(({ from, to }) => cut.some((other) => other.from === to && other.to === from));
 
 describe('majorities-ring', () => {
-  it('lets every node see a different majority, over links that work in both directions', () => {
-    fc.assert(
+  it('lets every node see a different majority, over links that work in both directions', async () => {
+    await fc.assert(
       fc.property(cluster(3), (nodes) => {
         const cut = majoritiesRing(nodes);
         const views = nodes.map((node) => hears(nodes, cut, node));
@@ -41,8 +41,8 @@ describe('majorities-ring', () => {
 });
 
 describe('halves', () => {
-  it('keeps a majority connected, and separates the other nodes from it', () => {
-    fc.assert(
+  it('keeps a majority connected, and separates the other nodes from it', async () => {
+    await fc.assert(
       fc.property(cluster(2), (nodes) => {
         const cut = halves(nodes);
         const sizes = nodes.map((node) => hears(nodes, cut, node).length);
