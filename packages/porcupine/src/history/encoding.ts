@@ -118,7 +118,7 @@ async function* gunzip(head: Uint8Array, rest: AsyncIterable<Uint8Array>): Async
   // The reading side reports what goes wrong.
   feed().catch((cause: unknown) => writer.abort(cause).catch(() => undefined));
   try {
-    for await (const chunk of readable) yield chunk as Uint8Array;
+    for await (const chunk of readable) yield chunk;
   } catch (cause) {
     if (unread !== undefined) throw unread.cause;
     const found = `data that cannot be decompressed: ${cause instanceof Error ? cause.message : String(cause)}`;

@@ -73,8 +73,8 @@ function answerOf(
       else if (answer.type === 'done') settle(() => resolve(answer));
       else settle(() => reject(toModelError(answer, modelName)));
     });
-    worker.on('error', (error) => {
-      const isOutOfMemory = (error as NodeJS.ErrnoException).code === 'ERR_WORKER_OUT_OF_MEMORY';
+    worker.on('error', (error: NodeJS.ErrnoException) => {
+      const isOutOfMemory = error.code === 'ERR_WORKER_OUT_OF_MEMORY';
       settle(() => (isOutOfMemory ? resolve(undecided(job, 'memory')) : reject(error)));
     });
     worker.on('exit', (code) =>

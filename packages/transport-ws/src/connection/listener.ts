@@ -122,7 +122,7 @@ export class Listener {
       this.#http.listen(port, host === '::' ? undefined : host, resolve);
     });
     this.#http.removeAllListeners('error');
-    this.#http.on('error', (cause) =>
+    this.#http.on('error', (cause: Error) =>
       this.#options.onWarning(
         new TransportError('listen_failed', `the listener failed: ${cause.message}`, { cause }),
       ),
