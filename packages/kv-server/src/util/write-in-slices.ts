@@ -12,10 +12,10 @@ interface Chunk {
 /** The encoding that a stream passes along with a buffer. */
 const NO_ENCODING = 'buffer' as BufferEncoding;
 /**
- * The size of the largest slabs. A view into a larger buffer is part of a long answer, whose memory is counted as a
- * whole.
+ * The largest slabs have 64 KiB, and Node.js adds some bytes to its own for alignment. A view into a buffer that is
+ * larger than this is part of a long answer, whose memory is counted as a whole.
  */
-const SLAB_BYTES = 65_536;
+const SLAB_BYTES = 65_536 + 1_024;
 /** The memory overhead of a queued write: the objects in the socket's queue, and the objects of the write's buffer. */
 const WRITE_BYTES = 384;
 

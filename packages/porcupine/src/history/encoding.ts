@@ -97,8 +97,16 @@ async function* withHead(chunks: Chunks): AsyncGenerator<Uint8Array, undefined> 
   if (head.length < HEAD) yield Uint8Array.from(head);
 }
 
+/** The web's decompressor refuses a file of several members, such as `cat a.gz b.gz` makes, so zlib is used if it exists. */
+function decompressor(): Pick<DecompressionStream, 'readable' | 'writable'> {
+  const node = (globalThis as { process?: Partial<NodeJS.Process> }).process;
+  if (node?.getBuiltinModule === undefined) return new DecompressionStream('gzip');
+  const { Duplex } = node.getBuiltinModule('node:stream');
+  return Duplex.toWeb(node.getBuiltinModule('node:zlib').createGunzip());
+}
+
 async function* gunzip(head: Uint8Array, rest: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { readable, writable } = new DecompressionStream('gzip');
+  const { readable, writable } = decompressor();
   const writer = writable.getWriter();
   let unread: { readonly cause: unknown } | undefined;
   async function* source(): AsyncGenerator<Uint8Array> {
