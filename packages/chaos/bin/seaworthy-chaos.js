@@ -1,2 +1,8 @@
 #!/usr/bin/env node
-import '../dist/cli.js';
+// This comes first, and the file uses only old syntax, because an older Node.js may fail to load the program.
+if (parseInt(process.versions.node) < 26) {
+  process.stderr.write(`seaworthy-chaos needs Node.js 26 or later, but this is ${process.version}\n`);
+  process.exit(254);
+}
+
+void import('../dist/cli.js');

@@ -1,4 +1,10 @@
 #!/usr/bin/env node
+// This comes first, and the file uses only old syntax, because an older Node.js may fail to load the program.
+if (parseInt(process.versions.node) < 26) {
+  process.stderr.write(`porcupine needs Node.js 26 or later, but this is ${process.version}\n`);
+  process.exit(254);
+}
+
 // tsc alone makes no bundle.
 const launcher = `${__dirname}/../dist/command/launch.cjs`;
 if (require('node:fs').existsSync(launcher)) require(launcher);

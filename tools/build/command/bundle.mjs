@@ -14,6 +14,9 @@ import { build } from 'esbuild';
  */
 export async function bundleStandalone(root, outfile) {
   const { program, files } = await bundleProgram(root, root, {
+    // An older Node.js must be able to parse the whole file, or it would not get to the check of its version.
+    target: 'es2022',
+    banner: { js: versionCheckOf(root) },
     entryPoints: ['src/cli.ts'],
     conditions: ['@seaworthy/source'],
   });
@@ -31,6 +34,14 @@ ${licencesOf(files).replaceAll('*/', '* /')}
 `;
   mkdirSync(dirname(outfile), { recursive: true });
   writeFileSync(outfile, text, { mode: 0o755 });
+}
+
+/** The statement with which the package's command refuses an older Node.js. */
+function versionCheckOf(root) {
+  const [command] = Object.values(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).bin);
+  const check = /^if .*process\.versions\.node[^]*?^\}/m.exec(readFileSync(join(root, command), 'utf8'));
+  if (check === null) throw new Error(`expected ${command} to check the version of Node.js`);
+  return check[0];
 }
 
 /**

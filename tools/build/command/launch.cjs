@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 // Runs the bundled command in program.cjs, with V8's compile cache. bundle.mjs copies this launcher into the folder of
 // program.cjs. The launcher is CommonJS, because starting Node's ES module loader would take a tenth of a short
-// command's run time. It manages the cache itself, because Node 20 has no `module.enableCompileCache`.
+// command's run time. It manages the cache itself, because the cache of `module.enableCompileCache` lacks the
+// functions that V8 compiles only when they first run.
 'use strict';
 const { isAscii } = require('node:buffer');
 const fs = require('node:fs');
