@@ -15,11 +15,9 @@ jobs:
       fail-fast: false
       matrix:
         stage: [check, unit, integration, system]
-        node: [26]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
-      node: ${{ matrix.node }}
 
   readme:
     runs-on: ${{ matrix.os }}

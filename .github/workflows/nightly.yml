@@ -1,7 +1,7 @@
 # ci always runs the same seeds. This tries new ones every night, checks that every planted bug is still caught,
 # finds Jepsen's results again, upgrades from the last release and compares speed with it, and runs the chart in a real Kubernetes.
 # It also runs the nightly stage of .ci/run, a thorough chaos run, an hour of the leak test, the conformance test of the faults,
-# the benchmark `scaling` at its real sizes, and the installs with each supported Node.js and npm.
+# the benchmark `scaling` at its real sizes, and the installs with each supported npm.
 # Each seed search prints the command that replays it.
 name: nightly
 on:
@@ -61,7 +61,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: [20, latest]
+        node: [26, latest]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -98,7 +98,7 @@ jobs:
         with:
           node-version: 26
           cache: npm
-      # The other versions of Node.js come from conda-forge.
+      # The toolchains take their Node.js from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -6,9 +6,6 @@ on:
       stage:
         type: string
         required: true
-      node:
-        type: number
-        default: 24
 
 permissions:
   contents: read
@@ -24,7 +21,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v7
         with:
-          node-version: ${{ inputs.node }}
+          node-version: 26
           # npm runs as root, and so never fills the cache of the runner's user.
           package-manager-cache: false
       # .ci/run takes the control plane of Kubernetes, Bun and Deno from conda-forge.
@@ -44,5 +41,5 @@ jobs:
       - uses: actions/upload-artifact@v7
         if: always()
         with:
-          name: reports-${{ inputs.stage }}-node-${{ inputs.node }}
+          name: reports-${{ inputs.stage }}
           path: store

@@ -56,7 +56,7 @@ it(
     await symlink(join(root, 'node_modules'), join(project, 'node_modules'), 'junction');
     const config = {
       extends: './manual.json',
-      compilerOptions: { noEmit: true, checkJs: true, rootDir: null, outDir: null },
+      compilerOptions: { checkJs: true },
       include: ['inline.mts', 'drivers.d.ts', join(root, 'packages/*/examples/**/*')],
     };
     await writeFile(

@@ -9,7 +9,7 @@ import { expect } from 'vitest';
 const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 const RUNNER = fileURLToPath(new URL('run-programs.test.support.mjs', import.meta.url));
 
-/** The compiler's settings are those that the manual recommends for Node 20 and 22. */
+/** The compiler's settings are those that the manual recommends. They only check the types. */
 const [TSCONFIG = ''] = ManualPage.read('guides/runtimes.md').blocks('json');
 
 const GLOBALS = `declare const kv: import('@seaworthy/client').Client;`;
@@ -125,8 +125,9 @@ export class ManualPrograms {
     }
   }
 
+  /** Prepares a program's source, which Node.js runs as it is. */
   async #link(name: string): Promise<string> {
-    const module = join(this.#project, 'dist', `${name}.js`);
+    const module = join(this.#project, 'src', `${name}.ts`);
     let code = await readFile(module, 'utf8');
     // Other tests may use the ports of the manual's replicas at the same time.
     for (const port of new Set(code.match(/:760[1-3]\b/g)))

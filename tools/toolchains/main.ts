@@ -1,4 +1,4 @@
-// Runs the commands from the README and the installation guide, with every supported version of Node.js and npm.
+// Runs the commands from the README and the installation guide, with every supported version of npm.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 

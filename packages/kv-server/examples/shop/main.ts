@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 
 import { connect } from '@seaworthy/client';
 
-import { startShop } from './shop.js';
+import { startShop } from './shop.ts';
 
 const [name = 'a', port = '3000'] = process.argv.slice(2);
 const url = `http://127.0.0.1:${port}`;

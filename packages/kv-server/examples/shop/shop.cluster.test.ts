@@ -2,7 +2,7 @@ import type { Client } from '@seaworthy/client';
 import { startTestCluster } from '@seaworthy/kv-server/testing';
 import { expect, it } from 'vitest';
 
-import { startShop, type Shop } from './shop.js';
+import { startShop, type Shop } from './shop.ts';
 
 /** Timeouts that are long enough for a busy machine. */
 const PATIENT = { timeoutMs: 60_000 };
