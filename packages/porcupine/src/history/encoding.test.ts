@@ -55,6 +55,12 @@ describe('the bytes of a history', () => {
     await expect(readHistoryStream(missing, register)).rejects.toMatchObject({ code: 'ENOENT' });
   });
 
+  it('are refused with the cause if a gzip file is cut off', async () => {
+    await expect(read(gzipSync(TEXT).subarray(0, -4), 7)).rejects.toThrow(
+      /decompressed: unexpected end of file/,
+    );
+  });
+
   it('may consist of several gzip members', async () => {
     const other = TEXT.replace(':1', ':2');
     expect(await read(Buffer.concat([gzipSync(TEXT), gzipSync(other)]), 7)).toEqual(['für', 'für']);

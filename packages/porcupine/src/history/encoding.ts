@@ -129,7 +129,9 @@ async function* gunzip(head: Uint8Array, rest: AsyncIterable<Uint8Array>): Async
     for await (const chunk of readable) yield chunk;
   } catch (cause) {
     if (unread !== undefined) throw unread.cause;
-    const found = `data that cannot be decompressed: ${cause instanceof Error ? cause.message : String(cause)}`;
+    // Node.js wraps zlib's error in one without a message.
+    const error = (cause as Error).cause ?? cause;
+    const found = `data that cannot be decompressed: ${error instanceof Error ? error.message : String(cause)}`;
     throw new HistoryTextError('INVALID_ENCODING', START, 'a complete gzip file', found, { cause });
   }
 }
