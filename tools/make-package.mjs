@@ -54,7 +54,7 @@ function isWanted(path) {
 function rename(directory) {
   for (const entry of readdirSync(directory, { withFileTypes: true, recursive: true })) {
     if (!entry.isFile() || !/\.(?:[cm]?js|d\.ts)$/.test(entry.name)) continue;
-    const path = join(entry.parentPath ?? entry.path, entry.name);
+    const path = join(entry.parentPath, entry.name);
     const text = readFileSync(path, 'utf8');
     const renamed = text.replace(
       SPECIFIER,

@@ -14,7 +14,6 @@ const PROGRAMS = {
     'src/cli/test-instance-program.ts',
     'src/seaworthy/naive/naive-server.ts',
     'src/runner/environment/process/cleanup/watchdog.ts',
-    'src/runner/test-file/resolve-hook.ts',
   ],
 };
 

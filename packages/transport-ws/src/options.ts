@@ -133,7 +133,7 @@ function checkKinds(options: unknown): void {
   if (secret !== undefined && typeof secret !== 'string' && !(secret instanceof Uint8Array))
     throw invalid('expected a string or bytes as the secret, or none at all');
   // Every lone surrogate is encoded as U+FFFD, which would make different secrets equal.
-  if (typeof secret === 'string' && /\p{Surrogate}/u.test(secret))
+  if (typeof secret === 'string' && !secret.isWellFormed())
     throw invalid('expected a secret without lone surrogates');
   if (
     tls !== undefined &&

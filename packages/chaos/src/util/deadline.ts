@@ -36,8 +36,7 @@ export async function awaitWithin<Result, Fallback>(
   { timeoutMs, signal, graceMs = GRACE_MS, onExpiry, clock = REAL_TIME }: Deadline<Fallback>,
 ): Promise<Result | Fallback> {
   const timers: Cancel[] = [];
-  let expire: (reason: 'timeout' | 'abort') => void;
-  const expired = new Promise<'timeout' | 'abort'>((resolve) => (expire = resolve));
+  const { promise: expired, resolve: expire } = Promise.withResolvers<'timeout' | 'abort'>();
   const onAbort = (): void => void timers.push(clock.schedule(graceMs, () => expire('abort')));
   if (timeoutMs !== undefined)
     timers.push(clock.schedule(Math.min(timeoutMs, MAX_TIMER_MS), () => expire('timeout')));
@@ -54,9 +53,6 @@ export async function awaitWithin<Result, Fallback>(
 /**
  * Calls `act` with a signal that is aborted after `milliseconds`, or when `signal` is aborted. The wait then ends,
  * whether or not `act` reacts to its signal.
- *
- * This does not combine `AbortSignal.any` with `AbortSignal.timeout`, because in Node 20 such a combined signal may be
- * garbage-collected before it fires.
  */
 export async function withDeadline<Result>(
   milliseconds: number,

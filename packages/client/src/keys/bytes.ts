@@ -25,7 +25,7 @@ function toBytes(input: Bytes, name: string): Uint8Array {
   if (typeof input === 'string') {
     const ascii = input.length <= SHORT_TEXT ? asciiBytes(input) : undefined;
     if (ascii !== undefined) return ascii;
-    if (!isWellFormed(input))
+    if (!input.isWellFormed())
       throw invalidArgument(`${name} must have no lone surrogates if it is a string; pass bytes instead`);
     return encoder.encode(input);
   }
@@ -43,9 +43,4 @@ function asciiBytes(text: string): Uint8Array | undefined {
     bytes[at] = code;
   }
   return bytes;
-}
-
-/** Node has had `isWellFormed` since version 20; the types of ES2023 do not know it yet. */
-function isWellFormed(text: string): boolean {
-  return (text as string & { isWellFormed(): boolean }).isWellFormed();
 }

@@ -1,4 +1,4 @@
-// Some releases of Node.js 20 and 22 read Windows-1252 as Latin-1, so the decoder is the library's too.
+// Node.js departs from the standard for Shift_JIS, EUC-JP, EUC-KR and Big5, so the decoder is the library's too.
 import { getBOMEncoding, TextDecoder } from '@exodus/bytes/encoding-lite.js';
 
 const CHUNK_BYTES = 65_536;

@@ -31,8 +31,8 @@ export interface LinkedSignal {
 }
 
 /**
- * Replaces `AbortSignal.any`, which in Node 20 leaks memory in every source signal. The leak would add up, because a
- * client's own signal is long-lived.
+ * Replaces `AbortSignal.any`, whose signal cannot be unlinked: while it has a listener, its sources keep it in memory.
+ * That would add up, because a client's own signal is long-lived.
  */
 export function linkSignals(...signals: readonly (AbortSignal | undefined)[]): LinkedSignal {
   const linked = new AbortController();

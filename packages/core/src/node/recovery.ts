@@ -72,8 +72,7 @@ async function loadLog(logStore: LogStore, snapshot: LogIndex, committed?: LogPo
   if (omitted.through <= through) return stored;
   // The later entries must be loaded, because the node may have to truncate them, or may need them to determine the
   // cluster's members.
-  const pieces = [];
-  for await (const piece of readLog(logStore, through + 1, omitted.through)) pieces.push(piece);
+  const pieces = await Array.fromAsync(readLog(logStore, through + 1, omitted.through));
   const entries = [...pieces, stored.entries].flat();
   if (through === stored.base.index) return { ...rest, entries };
   const terms = omitted.terms.filter(({ first }) => first <= through);

@@ -9,8 +9,7 @@ export class HubSnapshot {
   readonly #from: NodeId;
   readonly #to: NodeId;
   readonly #receiver: () => TransportHandler;
-  readonly #broken: Promise<never>;
-  #break: (error: Error) => void = () => undefined;
+  readonly #broken = Promise.withResolvers<never>();
   #sourceFailure: { readonly cause: unknown } | null = null;
   #source: AsyncIterator<Uint8Array> | null = null;
 
@@ -19,8 +18,7 @@ export class HubSnapshot {
     this.#from = from;
     this.#to = to;
     this.#receiver = receiver;
-    this.#broken = new Promise((_resolve, reject) => (this.#break = reject));
-    this.#broken.catch(() => undefined); // A call that waits for the other side gets the error.
+    this.#broken.promise.catch(() => undefined); // A call that waits for the other side gets the error.
   }
 
   concerns(node: NodeId): boolean {
@@ -29,7 +27,7 @@ export class HubSnapshot {
 
   /** Breaks the transfer. Both sides notice the failure at once. */
   fail(error: Error): void {
-    this.#break(error);
+    this.#broken.reject(error);
   }
 
   /** Resolves when the receiver has stored the snapshot. Otherwise rejects with the cause of the failure. */
@@ -69,6 +67,6 @@ export class HubSnapshot {
   }
 
   #unlessBroken<Result>(promise: Promise<Result>): Promise<Result> {
-    return Promise.race([promise, this.#broken]);
+    return Promise.race([promise, this.#broken.promise]);
   }
 }

@@ -26,7 +26,7 @@ export async function* decodeText(
     // Read before anything else is awaited, or the error of a stream that cannot be opened would find no listener.
     const head = (await pieces.next()).value ?? new Uint8Array();
     if (head[0] === 0x1f && head[1] === 0x8b) return yield* decodeText(gunzip(head, pieces), label, remedy);
-    // Some releases of Node.js decode windows-1252 wrongly, so the library brings its own decoder. In a browser, this
+    // Node.js departs from the standard for encodings such as Big5, so the library has its own decoder. In a browser, this
     // entry point uses the browser's. It is loaded here so that a program that reads no bytes needs no dependency.
     const { getBOMEncoding, normalizeEncoding, TextDecoder } =
       await import('@exodus/bytes/encoding-browser.js');

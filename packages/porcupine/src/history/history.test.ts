@@ -333,9 +333,7 @@ describe('a malformed history', () => {
     const deep = `{"process":1,"type":"invoke","f":"get","key":${'['.repeat(100_000)}${']'.repeat(100_000)}}`;
     const error = catchError(() => parseHistory(deep, kv));
     expect(error).toMatchObject({ code: 'INVALID_KEY', column: 46 });
-    // In Node.js 26, JSON.stringify does not overflow the stack, so the message shows the beginning of the value
-    // instead.
-    expect(error.message).toMatch(/found (a value nested too deeply to show|\[{77}\.{3})/);
+    expect(error.message).toMatch(/found \[{77}\.{3}/);
   });
 
   it('is refused if it appends to a register or deletes one', () => {

@@ -6,6 +6,8 @@ import type { Answer, Finding, Job } from './protocol.ts';
 /** Milliseconds that a thread has to answer once the check is aborted. */
 const GRACE = 1_000;
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
+/** Not written out in `new URL`, where a bundler would look for it beside the compiled module. */
+const WORKER_SOURCE = './worker.ts';
 
 export interface ShareResult {
   readonly findings: readonly Finding[];
@@ -35,19 +37,12 @@ export async function runThread(job: Job, modelName: string, watch: Watch): Prom
 function start(job: Job): Worker {
   try {
     return RUNS_FROM_SOURCE
-      ? new Worker(fromSource(), { eval: true, workerData: job })
+      ? new Worker(new URL(WORKER_SOURCE, import.meta.url), { workerData: job })
       : new Worker(new URL('./worker.js', import.meta.url), { workerData: job });
   } catch (cause) {
     if (!(cause instanceof DOMException)) throw cause;
     throw new ArgumentError(`expected operations that can be sent to another thread: ${cause.message}`);
   }
-}
-
-/** A thread does not inherit the TypeScript loader, so it has to register the loader itself. */
-function fromSource(): string {
-  const program = JSON.stringify(new URL('./worker.ts', import.meta.url).href);
-  const loader = JSON.stringify(import.meta.resolve('tsx/esm/api'));
-  return `import(${loader}).then(({ register }) => { register(); return import(${program}); });`;
 }
 
 function answerOf(

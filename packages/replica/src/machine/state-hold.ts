@@ -11,8 +11,7 @@ type Work<Value> = Generator<void, Value, undefined>;
 export class StateHold {
   readonly #clock: Clock;
   #readers = 0;
-  #released: Promise<void> | null = null;
-  #release: () => void = () => undefined;
+  #released: PromiseWithResolvers<void> | null = null;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -20,7 +19,7 @@ export class StateHold {
 
   /** Resolves once the state may change again; null if it may change now. */
   get released(): Promise<void> | null {
-    return this.#released;
+    return this.#released?.promise ?? null;
   }
 
   /** Holds the state from now until the returned generator finishes, or is ended with `return`. */
@@ -53,12 +52,12 @@ export class StateHold {
 
   #enter(): void {
     this.#readers++;
-    this.#released ??= new Promise((resolve) => (this.#release = resolve));
+    this.#released ??= Promise.withResolvers();
   }
 
   #leave(): void {
     if (--this.#readers > 0) return;
+    this.#released?.resolve();
     this.#released = null;
-    this.#release();
   }
 }

@@ -64,8 +64,7 @@ export class Replay implements StateMachine<Outcome> {
   /** Set while the node waits at a command. */
   #resume: (() => void) | null = null;
   #isApplying = false;
-  #resolveTrusted: () => void = () => undefined;
-  #trusted: Promise<void> | null = new Promise((resolve) => (this.#resolveTrusted = resolve));
+  #trusted: PromiseWithResolvers<void> | null = Promise.withResolvers();
 
   constructor(machine: ReplicatedMachine) {
     this.#machine = machine;
@@ -89,7 +88,7 @@ export class Replay implements StateMachine<Outcome> {
 
   /** Resolves once the state may be stored and shown to other members. Null from then on. */
   get trusted(): Promise<void> | null {
-    return this.#trusted;
+    return this.#trusted?.promise ?? null;
   }
 
   /** The checksum to store. Undefined if the stored checksum must stay. */
@@ -152,7 +151,7 @@ export class Replay implements StateMachine<Outcome> {
 
   /** Call once the node has stopped. It ends the wait of a snapshot, which a stopped node no longer takes. */
   close(): void {
-    this.#resolveTrusted();
+    this.#trusted?.resolve();
   }
 
   /** Applies entries that this member has applied without an error before this start. */
@@ -198,8 +197,8 @@ export class Replay implements StateMachine<Outcome> {
 
   #settle(): void {
     if (!this.isOpen || this.#expected !== undefined) return;
+    this.#trusted?.resolve();
     this.#trusted = null;
-    this.#resolveTrusted();
   }
 }
 

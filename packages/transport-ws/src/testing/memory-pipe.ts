@@ -14,12 +14,12 @@ export class MemoryPipe implements Pipe {
   #otherEnd: MemoryPipe | null = null;
   #reason: TransportError | null = null;
   #severed = false;
-  #end: (reason: TransportError) => void = () => undefined;
+  readonly #end = Promise.withResolvers<TransportError>();
 
   private constructor(owner: NodeId, link: MemoryLink) {
     this.#owner = owner;
     this.#link = link;
-    this.ended = new Promise((resolve) => (this.#end = resolve));
+    this.ended = this.#end.promise;
   }
 
   /** Both ends of a new pipe; `there` and `back` carry its frames. */
@@ -84,6 +84,6 @@ export class MemoryPipe implements Pipe {
   #finish(reason: TransportError): void {
     if (this.#reason !== null) return;
     this.#reason = reason;
-    this.#end(reason);
+    this.#end.resolve(reason);
   }
 }

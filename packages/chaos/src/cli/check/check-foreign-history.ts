@@ -99,11 +99,7 @@ function withFinals(
   { name, readsDuringWrites = false }: ChosenModel,
 ): (readonly JudgedOperation[])[] {
   if (!WITH_FINALS.includes(name)) return [operations];
-  const byKey = new Map<string, ForeignOperation[]>();
-  for (const operation of operations) {
-    const ofKey = byKey.get(operation.key) ?? [];
-    if (ofKey.push(operation) === 1) byKey.set(operation.key, ofKey);
-  }
+  const byKey = Map.groupBy(operations, ({ key }) => key);
   return [...byKey.values()].map((ofKey) =>
     name === 'queue' ? withFinalDequeue(ofKey) : withFinalRead(ofKey, readsDuringWrites),
   );

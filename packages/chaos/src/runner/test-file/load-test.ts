@@ -1,11 +1,10 @@
 import { existsSync } from 'node:fs';
-import * as modules from 'node:module';
+import { createRequire, registerHooks } from 'node:module';
 import { extname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 import { ChaosError, messageOf } from '../../errors.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
-import * as hook from './resolve-hook.ts';
 import type { TestDefinition } from './test-definition.ts';
 
 const EXTENSION = extname(import.meta.url);
@@ -45,38 +44,27 @@ async function importFile(file: string): Promise<Readonly<Record<string, unknown
   try {
     return (await import(pathToFileURL(file).href)) as Record<string, unknown>;
   } catch (cause) {
-    const { name, code, stack } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
+    const { name, stack } = (cause ?? {}) as Partial<Error>;
     if (name === 'ChaosError')
       throw new ChaosError('bad_arguments', `${file}: ${messageOf(cause)}`, { cause });
-    const why =
-      code === 'ERR_UNKNOWN_FILE_EXTENSION'
-        ? 'TypeScript needs Node.js 22.18 or later, or the package tsx and NODE_OPTIONS="--import tsx"'
-        : (stack?.replace(/\n +at .*\bnode:.*/g, '') ?? messageOf(cause));
+    const why = stack?.replace(/\n +at .*\bnode:.*/g, '') ?? messageOf(cause);
     throw new ChaosError('bad_test', `cannot load ${file}: ${why}`, { cause });
   }
 }
 
+/** Lets a test file import this package where it is not installed, as under `npx`. */
 function providePackage(file: string): void {
   try {
-    modules.createRequire(file).resolve('@seaworthy/chaos/package.json');
+    createRequire(file).resolve('@seaworthy/chaos/package.json');
   } catch {
-    const data: hook.EntryPoints = new Map([
+    const entryPoints = new Map([
       ['@seaworthy/chaos', new URL(`../../index${EXTENSION}`, import.meta.url).href],
       ['@seaworthy/chaos/runner', new URL(`../index${EXTENSION}`, import.meta.url).href],
     ]);
-    registerHook(data);
+    registerHooks({
+      resolve: (specifier, context, next) => next(entryPoints.get(specifier) ?? specifier, context),
+    });
   }
-}
-
-/**
- * Node.js 26 warns if `register` is used. Its successor, `registerHooks`, is missing in Node.js 20, and therefore also
- * in the type definitions.
- */
-function registerHook(data: hook.EntryPoints): void {
-  if (parseInt(process.versions.node) < 26)
-    return modules.register(`./resolve-hook${EXTENSION}`, import.meta.url, { data });
-  void hook.initialize(data);
-  (modules as unknown as { registerHooks(hooks: object): void }).registerHooks({ resolve: hook.resolve });
 }
 
 function dashed(name: string): string {

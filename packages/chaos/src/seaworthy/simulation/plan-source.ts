@@ -34,8 +34,8 @@ export async function* drawPlans(
     const plan = steering.choose(
       Array.from({ length }, (_, position) => choosePlan(seed + position, overrides)),
     );
-    let onResult: DrawnPlan['onResult'] = () => undefined;
-    ahead.push(new Promise((resolve) => (onResult = resolve)));
+    const { promise, resolve: onResult } = Promise.withResolvers<RunResult | null>();
+    ahead.push(promise);
     yield { plan, onResult };
   }
 }

@@ -3,7 +3,7 @@ import { authorizationProtocol, NATIVE_PROTOCOL, PARTS_PROTOCOL } from '../../wi
 import type { Cancel, ClientClock, ConnectSocket, Socket, SocketHandlers } from '../ports.ts';
 import type { Security } from '../security.ts';
 
-/** The part of the standard WebSocket that is used here; the types of Node 20 lack it. */
+/** The part of the standard WebSocket that is used here, as every platform provides it. */
 interface StandardWebSocket {
   binaryType: string;
   readonly readyState: number;

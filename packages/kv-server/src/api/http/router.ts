@@ -24,9 +24,7 @@ const COMMON_ERRORS: readonly HttpErrorCode[] = [
 
 /** The OpenAPI error responses, grouped by status. */
 function errorAnswers(errors: readonly HttpErrorCode[]): RouteConfig['responses'] {
-  const codes = new Map<number, HttpErrorCode[]>();
-  for (const code of [...COMMON_ERRORS, ...errors])
-    codes.set(statusOf(code), [...(codes.get(statusOf(code)) ?? []), code]);
+  const codes = Map.groupBy([...COMMON_ERRORS, ...errors], (code) => statusOf(code));
   const content = { 'application/json': { schema: errorBody } };
   const answers: RouteConfig['responses'] = { default: { description: 'An error', content } };
   for (const [status, names] of codes) answers[status] = { description: names.join(', '), content };

@@ -35,7 +35,6 @@ import { rawResponse } from '../http/raw-response.ts';
 import type { LiveSockets } from '../live/live-sockets.ts';
 import type { NativeApi } from '../native/native-api.ts';
 import { Acceptor, MAX_REJECTING } from './acceptor.ts';
-import { ClientRequest } from './client-request.ts';
 import { createHealthServer } from './health-server.ts';
 import { handToHttp, sniffProtocol } from './protocol-sniffer.ts';
 import { isHealthCheck, requestListener, type Fetch } from './request-listener.ts';
@@ -243,7 +242,8 @@ export async function listenForClients(options: ClientListenerOptions): Promise<
     keepAliveTimeout: 0,
     keepAlive: true,
     keepAliveInitialDelay: TCP_KEEPALIVE_MS,
-    IncomingMessage: ClientRequest,
+    // Java's HTTP client and `curl --http2` offer `Upgrade: h2c` with ordinary requests.
+    shouldUpgradeCallback: ({ headers }) => /websocket/i.test(headers.upgrade ?? ''),
   });
   server.on('request', (request, response) => answer(request, response));
   server.on('checkContinue', (request, response) => {

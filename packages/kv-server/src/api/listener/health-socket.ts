@@ -8,7 +8,7 @@ import type { Warning } from '@seaworthy/replica/internal';
 import type { ClientListenerOptions } from './client-listener.ts';
 import { createHealthServer } from './health-server.ts';
 
-/** The smallest `sun_path` of the supported systems. Some releases of Node.js truncate a longer path silently. */
+/** The smallest `sun_path` of the supported systems. For a longer path, Node.js says only `EINVAL`. */
 const MAX_PATH_BYTES = 103;
 
 /**

@@ -7,12 +7,11 @@ export type Encoding = 'utf8' | 'base64';
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** A multiple of 4, so that each chunk of base64 decodes on its own. */
 const PIECE_BYTES = 65_536;
-const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /** Decodes a JSON string to bytes. Throws `invalid_request`. */
 export function toBytes(name: string, value: string, encoding: Encoding): Uint8Array {
   if (encoding === 'base64') return fromBase64(name, value);
-  if (LONE_SURROGATE.test(value))
+  if (!value.isWellFormed())
     throw new ApiError(
       'invalid_request',
       `${name} contains an unpaired surrogate, which UTF-8 cannot represent`,

@@ -105,7 +105,7 @@ class Daemon {
   /** Whether the data directory is the default one of a node that is named after its host. */
   readonly #followsHostName: boolean;
   #server: KvServer | null = null;
-  #end: (exitCode: number) => void = () => undefined;
+  readonly #exitCode = Promise.withResolvers<number>();
   #stopping = false;
   #audit: AuditFile | null = null;
 
@@ -129,7 +129,6 @@ class Daemon {
   }
 
   async run(): Promise<number> {
-    const ended = new Promise<number>((resolve) => (this.#end = resolve));
     process.on('unhandledRejection', (error) => this.#die('unhandled promise rejection', error));
     process.on('uncaughtException', (error) => this.#die('uncaught exception', error));
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => this.#onSignal(signal));
@@ -153,7 +152,7 @@ class Daemon {
       this.#limitMonitor.see(availableMemory());
       this.#server?.reportMemory();
     };
-    return await ended;
+    return await this.#exitCode.promise;
   }
 
   /**
@@ -341,7 +340,7 @@ class Daemon {
     this.#dropNeedlessRecovery();
     await this.#server?.stop();
     this.#logger.info('stopped');
-    this.#end(EXIT.ok);
+    this.#exitCode.resolve(EXIT.ok);
   }
 
   /**

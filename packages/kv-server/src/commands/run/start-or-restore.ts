@@ -92,15 +92,13 @@ async function removeBlankFiles(directory: string): Promise<void> {
  * resolves with null.
  */
 async function startUnlessFirst(options: KvServerOptions): Promise<KvServer | null> {
-  let onNewCluster = (): void => undefined;
-  const isFirst = new Promise<boolean>((resolve) => (onNewCluster = () => resolve(true)));
-  let onLeader = (): void => undefined;
-  const hasLeader = new Promise<void>((resolve) => (onLeader = resolve));
+  const { promise: isFirst, resolve: setFirst } = Promise.withResolvers<boolean>();
+  const { promise: hasLeader, resolve: onLeader } = Promise.withResolvers<void>();
   const onEvent: KvServerOptions['onEvent'] = (event) => {
     if (event.type === 'role' && event.leader !== null) onLeader();
     options.onEvent?.(event);
   };
-  const server = await startServer({ ...options, onNewCluster, onEvent });
+  const server = await startServer({ ...options, onNewCluster: () => setFirst(true), onEvent });
   if (server.hasData) return server;
   // If the server ends before it is ready, `onFailure` reports the cause, so the rejection is ignored here.
   const settled = Promise.race([hasLeader, server.ready().catch(() => undefined)]);

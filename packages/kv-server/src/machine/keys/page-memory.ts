@@ -15,16 +15,6 @@ const MAX_IDLE_BYTES = 4 * 1_048_576;
  */
 const MAX_MAPPED_PAGES = 24_000;
 
-/** ES2024's resizable `ArrayBuffer`. */
-interface Resizable extends ArrayBuffer {
-  readonly resizable: boolean;
-  resize(bytes: number): void;
-}
-const Resizable = ArrayBuffer as unknown as new (
-  bytes: number,
-  options: { maxByteLength: number },
-) => Resizable;
-
 /**
  * Allocates the memory of record pages. V8 maps a resizable `ArrayBuffer` directly from the kernel, so its memory can
  * be returned to the kernel. Any other buffer comes from `malloc`. Long-lived pages between short-lived requests would
@@ -32,7 +22,7 @@ const Resizable = ArrayBuffer as unknown as new (
  */
 export class PageMemory {
   /** Freed memory that is still resident, the oldest first. Reusing it saves page faults. */
-  readonly #idle: Resizable[] = [];
+  readonly #idle: ArrayBuffer[] = [];
   #idleBytes = 0;
 
   /** Returns at least `bytes` of uninitialized memory. `pages` is the number of pages that the store has. */
@@ -40,22 +30,22 @@ export class PageMemory {
     if (bytes < MIN_MAPPED_BYTES || pages > MAX_MAPPED_PAGES) return Buffer.allocUnsafeSlow(bytes).buffer;
     const size = Math.ceil(bytes / STEP_BYTES) * STEP_BYTES;
     const at = this.#idle.findLastIndex(({ byteLength }) => byteLength === size);
-    if (at === -1) return new Resizable(size, { maxByteLength: size });
+    if (at === -1) return new ArrayBuffer(size, { maxByteLength: size });
     this.#idleBytes -= size;
-    return this.#idle.splice(at, 1)[0] as Resizable;
+    return this.#idle.splice(at, 1)[0] as ArrayBuffer;
   }
 
   /** Frees memory. No view of it may remain. */
   free(memory: ArrayBuffer): void {
-    if (!(memory as Resizable).resizable) return;
-    this.#idle.push(memory as Resizable);
+    if (!memory.resizable) return;
+    this.#idle.push(memory);
     this.#idleBytes += memory.byteLength;
     while (this.#idleBytes > MAX_IDLE_BYTES) {
-      const oldest = this.#idle.shift() as Resizable;
+      const oldest = this.#idle.shift() as ArrayBuffer;
       const { byteLength } = oldest;
       this.#idleBytes -= byteLength;
       // Shrinking the buffer returns its memory to the kernel without a garbage collection. The size is then
-      // restored, because Node.js 20 miscounts a buffer whose size at collection differs from its initial size.
+      // restored, because an empty buffer would not prompt V8 to collect it, and only that removes its mapping.
       oldest.resize(0);
       oldest.resize(byteLength);
     }

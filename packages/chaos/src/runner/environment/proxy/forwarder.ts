@@ -156,7 +156,7 @@ export class Forwarder {
 
 /**
  * Fails a new connection that a relay closes without having read or written, so that the client gets a reset. An orderly close
- * would hide the failure, and makes the first `fetch` of a process hang on Node.js 20.
+ * would hide the failure.
  */
 function failIfClosedUnread(socket: Socket): void {
   const dialledAt = performance.now();

@@ -1,18 +1,12 @@
-import { fileURLToPath } from 'node:url';
-
 import { ChaosError } from '../../../errors.ts';
 import { keepAliveUntil } from '../../../util/keep-alive.ts';
 import { nodeProgram } from '../local/namespaces/namespace-holder.ts';
 import { Child } from '../process/child.ts';
 import type { ProxyCalls, ProxyRequest, ProxyResponse } from './proxy-program.ts';
 
-const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
-
 /** The runner's side of `proxy-program.ts`. */
 export class ProxyProcess {
   readonly #child = new Child(nodeProgram('./proxy-program', import.meta.url), {
-    // Node.js resolves `--import tsx` relative to this directory.
-    cwd: PACKAGE,
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     env: { ...process.env, NODE_OPTIONS: '' },
   }).unref();

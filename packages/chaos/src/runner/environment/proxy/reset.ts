@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 
 export function reset(socket: Socket): void {
-  // Node 20 spins at its exit if a socket is reset while its shutdown is pending.
+  // A reset fails while the socket's shutdown is pending, and the process then never exits.
   if (socket.destroyed || socket.writableEnded) socket.destroy();
   else socket.resetAndDestroy();
 }

@@ -1,17 +1,10 @@
-// JSON in which integers of 64 bits keep every digit. Node.js 20 gives a reviver no access to the source text.
-
-const MARK = '\u0000integer ';
-const QUOTED_MARK = JSON.stringify(MARK).slice(0, -1);
-const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+// JSON in which integers of 64 bits keep every digit.
 
 /** Like `JSON.parse`, but an integer beyond 2^53 becomes a `bigint`. */
 export function parseExact(text: string): unknown {
   if (!/\d{16}/.test(text)) return JSON.parse(text);
-  const marked = text.replace(STRING_OR_NUMBER, (token) =>
-    /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token)) ? `${QUOTED_MARK}${token}"` : token,
-  );
-  return JSON.parse(marked, (_, value: unknown) =>
-    typeof value === 'string' && value.startsWith(MARK) ? BigInt(value.slice(MARK.length)) : value,
+  return JSON.parse(text, (_, value: unknown, { source = '' }: { source?: string } = {}) =>
+    !Number.isSafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value,
   );
 }
 

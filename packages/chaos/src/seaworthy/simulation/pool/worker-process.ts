@@ -11,7 +11,6 @@ const HEAP_MIB = 1_024;
 const STDERR_TAIL_LENGTH = 4_000;
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
-const PACKAGE = fileURLToPath(new URL('../../../..', import.meta.url));
 
 /**
  * The worker program of this package: the source file if this module runs from source, and otherwise the built file.
@@ -54,11 +53,9 @@ export class WorkerProcess<Job extends object, Answer> {
       '--no-flush-bytecode',
       // There are as many workers as cores, so GC threads would only compete with them.
       '--single-threaded-gc',
-      ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source', '--import', 'tsx'] : []),
+      ...(RUNS_FROM_SOURCE ? ['--conditions', '@seaworthy/source'] : []),
     ];
     this.#child = new Child([process.execPath, ...flags, program], {
-      // `--import tsx` is looked up from here.
-      cwd: PACKAGE,
       detached,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       stderrLength: STDERR_TAIL_LENGTH,

@@ -45,15 +45,15 @@ export async function* broken(
 /** A source that yields all its bytes, and then neither fails nor ends until it is told to. */
 export class Stuck {
   readonly chunks: AsyncIterable<Uint8Array>;
-  #open: () => void = () => undefined;
-  #reached: () => void = () => undefined;
+  readonly #open: () => void;
   /** Resolves when the consumer has read all the bytes. */
   readonly taken: Promise<void>;
 
   constructor(all: Uint8Array, pieceBytes?: number) {
-    const gate = new Promise<void>((resolve) => (this.#open = resolve));
-    this.taken = new Promise((resolve) => (this.#reached = resolve));
-    const reached = this.#reached;
+    const { promise: gate, resolve: open } = Promise.withResolvers<void>();
+    const { promise: taken, resolve: reached } = Promise.withResolvers<void>();
+    this.#open = open;
+    this.taken = taken;
     this.chunks = (async function* () {
       yield* pieces(all, pieceBytes);
       reached();
@@ -67,9 +67,7 @@ export class Stuck {
 }
 
 export async function joined(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  const parts: Uint8Array[] = [];
-  for await (const chunk of chunks) parts.push(chunk);
-  return concatenated(parts);
+  return concatenated(await Array.fromAsync(chunks));
 }
 
 export function concatenated(parts: readonly Uint8Array[]): Uint8Array {

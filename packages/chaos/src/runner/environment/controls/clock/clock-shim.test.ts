@@ -354,7 +354,7 @@ describe('a program with the shim preloaded', () => {
     expect(await printedBy(code)).toBe('[7,["a"],true]');
   });
 
-  // Not skipped on an older Node.js, because CI takes a skipped test for a missing program.
+  // Not skipped on a Node.js that was built without Temporal, because CI takes a skipped test for a missing program.
   if ('Temporal' in globalThis)
     it('sees the offset once in Temporal, however many vm contexts it has', async () => {
       const code = `const contexts = [1, 2, 3].map(() => vm.createContext(vm.constants.DONT_CONTEXTIFY));

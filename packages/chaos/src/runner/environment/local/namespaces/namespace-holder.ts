@@ -1,11 +1,10 @@
+import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 import { ChaosError } from '../../../../errors.ts';
 import { keepAliveUntil } from '../../../../util/keep-alive.ts';
 import { pathWithSbin } from '../../find-program.ts';
 import { Child } from '../../process/child.ts';
-
-const PACKAGE = fileURLToPath(new URL('../../../../..', import.meta.url));
 
 /**
  * A process that keeps namespaces in existence. They have no name, so the kernel removes them, with their devices and
@@ -18,8 +17,6 @@ export class NamespaceHolder {
 
   constructor(argv: readonly string[], channel?: 'ipc') {
     this.child = new Child(argv, {
-      // Node.js resolves `--import tsx` relative to this directory.
-      cwd: PACKAGE,
       stdio: ['pipe', 'pipe', 'pipe', channel],
       env: { ...process.env, PATH: pathWithSbin(), NODE_OPTIONS: '' },
     }).unref();
@@ -53,7 +50,5 @@ export class NamespaceHolder {
  * and from the build.
  */
 export function nodeProgram(name: string, base: string): readonly string[] {
-  const isSource = base.endsWith('.ts');
-  const file = fileURLToPath(new URL(`${name}${isSource ? '.ts' : '.js'}`, base));
-  return [process.execPath, ...(isSource ? ['--import', 'tsx'] : []), file];
+  return [process.execPath, fileURLToPath(new URL(`${name}${extname(base)}`, base))];
 }

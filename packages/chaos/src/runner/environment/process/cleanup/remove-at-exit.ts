@@ -8,7 +8,6 @@ import { removeNow, type Resource } from './resource.ts';
 
 const RUNS_FROM_SOURCE = import.meta.url.endsWith('.ts');
 const WATCHDOG = fileURLToPath(new URL(`./watchdog.${RUNS_FROM_SOURCE ? 'ts' : 'js'}`, import.meta.url));
-const PACKAGE = fileURLToPath(new URL('../../../../..', import.meta.url));
 
 const resources = new Set<Resource>();
 let watchdog: Child | undefined;
@@ -44,10 +43,9 @@ function publish(): void {
 }
 
 function startWatchdog(): Child {
-  const loader = RUNS_FROM_SOURCE ? ['--import', 'tsx'] : [];
-  const child = new Child([process.execPath, ...loader, WATCHDOG, thisOwner()], {
-    // Node.js resolves `--import tsx` relative to this directory.
-    cwd: PACKAGE,
+  const child = new Child([process.execPath, WATCHDOG, thisOwner()], {
+    // The watchdog outlives the runner, so it must not keep the user's directory in use.
+    cwd: import.meta.dirname,
     // Detach on Windows too, where the watchdog would otherwise be ended together with the runner.
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],

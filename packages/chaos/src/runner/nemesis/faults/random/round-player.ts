@@ -218,8 +218,8 @@ export class RoundPlayer {
    */
   async #takeTurn(): Promise<() => void> {
     const earlier = this.#lastChange;
-    let endTurn = (): void => undefined;
-    this.#lastChange = new Promise<void>((resolve) => (endTurn = resolve));
+    const { promise, resolve: endTurn } = Promise.withResolvers<void>();
+    this.#lastChange = promise;
     await earlier;
     return endTurn;
   }
