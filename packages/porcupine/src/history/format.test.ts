@@ -214,7 +214,9 @@ describe("Jepsen's EDN", () => {
     expect(parse).toThrow(HistoryTextError);
     expect(parse).toThrow(expect.objectContaining({ line, column }));
     expect(parse).toThrow(
-      new RegExp(`^line ${line}, column ${column}: expected .*${quote(expected)}.*${quote(found)}`),
+      new RegExp(
+        `^line ${line}, column ${column}: expected .*${RegExp.escape(expected)}.*${RegExp.escape(found)}`,
+      ),
     );
   });
 
@@ -319,10 +321,6 @@ describe('reading a history in any format', () => {
     }
   });
 });
-
-function quote(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
-}
 
 it('parseHistory extracts the key from an EDN value [key value], whatever the name of the function', () => {
   const codec = {

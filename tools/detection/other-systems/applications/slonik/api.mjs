@@ -4,13 +4,6 @@ import { createPool, sql } from 'slonik';
 
 import { serve } from '../shared/service.mjs';
 
-// Slonik 49 needs this function, which Node.js has only since 22.
-Promise.withResolvers ??= () => {
-  const resolvers = {};
-  resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }));
-  return resolvers;
-};
-
 const pool = await createPool('postgresql://postgres@postgres/postgres');
 
 async function timeout() {
