@@ -317,5 +317,5 @@ for (const name of options.only ?? Object.keys(SCENARIOS)) {
   for (const variant of scenario.variants ?? [undefined])
     await inDirectory(undefined, (directory) => (scenario.play ?? play)(name, scenario, variant, directory));
 }
-// Clients abandon their requests. After that, Node 20 can spin for ever in the clean-up of a normal exit.
+// Clients abandon their requests. After that, Node.js can spin for ever in the clean-up of a normal exit.
 process.exit();

@@ -247,7 +247,7 @@ function collectGarbage(): void {
 }
 
 /**
- * After `gc()`, Node.js 24 keeps the freed pages, and only the inspector can ask V8 to return them. An inspector
+ * After `gc()`, V8 keeps the freed pages, and only the inspector can ask V8 to return them. An inspector
  * session within the process opens no port. The inspector may be unavailable, because Node.js can be built or started
  * without it.
  */
