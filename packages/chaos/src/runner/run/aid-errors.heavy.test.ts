@@ -108,6 +108,7 @@ function failsLate(error: string): Flaw {
 it.each([
   [EXDEV, "except: ['disk']"],
   ['ENOSPC: no space left on device', 'diskSize'],
+  ['clock_nanosleep: Invalid argument', "except: ['clock']"],
   ["  resource: '/chaos/wall-clock-shim.cjs'", "except: ['clock']"],
 ])('a run whose writes keep failing with "%s" is unknown, and names the remedy', async (error, remedy) => {
   const { results, folder } = await run(failsLate(error));

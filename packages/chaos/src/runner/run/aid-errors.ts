@@ -16,10 +16,11 @@ import { isFatalLine, isWarning, type ExitContext } from './fatal-line.ts';
 const OTHER_DEVICE = /\b(?:EXDEV|AtomicMoveNotSupportedException)\b|cross-device link/i;
 const NO_SPACE = /\bENOSPC\b|no space left on device/i;
 /**
- * libfaketime makes the deadline of Python's sleep invalid. A child process with Node.js's permission model inherits
- * the runner's clock module, but may not read it.
+ * libfaketime makes a deadline of the monotonic clock invalid, as in `clock_nanosleep` and Python's sleep. A child process
+ * with Node.js's permission model inherits the runner's clock module, but may not read it.
  */
-const OF_CLOCK = /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|resource: '.*wall-clock-shim\.cjs'/;
+const OF_CLOCK =
+  /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|clock_nanosleep\b.*(?:Invalid argument|EINVAL)|resource: '.*wall-clock-shim\.cjs'/;
 
 const ERRORS: readonly (readonly [Aid, RegExp])[] = [
   ['disk', OTHER_DEVICE],

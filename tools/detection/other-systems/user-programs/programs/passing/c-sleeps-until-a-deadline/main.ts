@@ -1,5 +1,5 @@
-// A correct C server that sleeps until absolute deadlines stays VALID: with those of the wall clock while that jumps, and with those
-// of the monotonic clock under the default faults.
+// A correct C server that sleeps until absolute deadlines is not blamed. With those of the wall clock, it stays VALID while that
+// clock jumps. libfaketime breaks those of the monotonic clock, so the runner must ask for `except`.
 // Needs: cc, faketime
 // Slow.
 import { execFileSync } from 'node:child_process';
@@ -7,6 +7,7 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest, type TestDefinition } from '@seaworthy/chaos/runner';
 
+import { verifyWithout } from '../../support/verify-without.ts';
 import { createWorkload } from './workload.ts';
 
 execFileSync('cc', ['-o', 'server', 'server.c']);
@@ -35,4 +36,4 @@ function testWith(clock: 'wall' | 'monotonic'): TestDefinition {
 }
 
 await defineTest({ ...testWith('wall'), nemesis: ['clock-jump'] }).verify({ store: resolve('store') });
-await defineTest(testWith('monotonic')).verify({ store: resolve('store') });
+await verifyWithout('clock', defineTest(testWith('monotonic')));

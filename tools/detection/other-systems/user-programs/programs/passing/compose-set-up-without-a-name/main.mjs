@@ -1,4 +1,5 @@
 // A service whose name does not say so prepares the store, and would wipe the writes of a workload that did not wait for it.
+// The runner must ask for `setUpServices` instead of blaming the store, and the test must be VALID with that line.
 // Needs: docker
 // Slow.
 import assert from 'node:assert/strict';
@@ -24,5 +25,8 @@ const test = defineTest({
   rate: 20,
   minOperations: 10,
 });
-const { results } = await test.run({ store: 'store' });
+const { results: undeclared } = await test.run({ store: 'store' });
+assert.equal(undeclared.verdict, 'unknown');
+assert.match(undeclared.reasons.join('\n'), /setUpServices: \['prepare'\]/);
+const { results } = await test.with({ setUpServices: ['prepare'] }).run({ store: 'store' });
 assert.equal(results.verdict, 'valid', results.reasons.join('\n'));

@@ -7,7 +7,7 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
-import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+import { verifyWithout } from '../../support/verify-without.ts';
 
 execFileSync('javac', ['Server.java']);
 
@@ -33,4 +33,4 @@ const test = defineTest({
   seed: 3,
 });
 
-await verifyWithoutDisk(test);
+await verifyWithout('disk', test);

@@ -8,7 +8,7 @@ import { resolve } from 'node:path';
 
 import { defineSystem, defineTest } from '@seaworthy/chaos/runner';
 
-import { verifyWithoutDisk } from '../../support/needs-own-disk.ts';
+import { verifyWithout } from '../../support/verify-without.ts';
 
 execFileSync('rustc', ['--edition', '2021', 'server.rs']);
 writeFileSync('settings', '20');
@@ -35,4 +35,4 @@ const test = defineTest({
   seed: 3,
 });
 
-await verifyWithoutDisk(test);
+await verifyWithout('disk', test);
