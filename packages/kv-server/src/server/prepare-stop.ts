@@ -93,7 +93,7 @@ async function handOverPaused(
   await within(timing.clock, TRANSFER_MS, member.node.transferLeadership(successor));
 }
 
-/** Runs a transfer of leadership after which this node keeps serving, while no member has a request in flight. */
+/** Runs a change of leader that an operator has asked for, while no member has a request in flight. */
 export async function transferPaused(
   member: Member<unknown>,
   service: KvService,
@@ -101,9 +101,13 @@ export async function transferPaused(
   transfer: () => Promise<boolean>,
 ): Promise<boolean> {
   await pauseMembers(member, service, timing);
-  const isHandedOver = await transfer();
-  if (!isHandedOver) service.handoverGate.open();
-  return isHandedOver;
+  let isHandedOver = false;
+  try {
+    isHandedOver = await transfer();
+    return isHandedOver;
+  } finally {
+    if (!isHandedOver) service.handoverGate.open();
+  }
 }
 
 /**

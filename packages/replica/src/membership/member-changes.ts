@@ -43,7 +43,7 @@ export interface MemberChangesOptions extends Pick<MembershipOptions, 'name' | '
   readonly addressOf: (member: NodeId) => string | null;
   readonly factsOf: (member: NodeId) => Partial<MemberFacts>;
   readonly whyTooSmall?: ((stateMemory: number) => string | null) | undefined;
-  /** Runs a transfer of leadership that an operator has asked for. */
+  /** Runs a change that an operator has asked for, and that ends this node's leadership if it resolves with true. */
   readonly aroundTransfer: (transfer: () => Promise<boolean>) => Promise<boolean>;
 }
 
@@ -380,19 +380,23 @@ export class MemberChanges {
   async #nextLeader(): Promise<string | null> {
     const { node, clock, timeouts } = this.#options;
     const end = clock.monotonicNow() + timeouts.busyMs;
-    while (node.status().leader === null && clock.monotonicNow() < end) await this.#pause();
+    while (node.status().leader === null && clock.monotonicNow() < end) await pause(clock, RETRY_MS);
     return node.status().leader;
   }
 
-  #pause(): Promise<void> {
-    return pause(this.#options.clock, RETRY_MS);
+  /** Changes the configuration. A change that removes the leader also transfers the leadership. */
+  async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
+    const { node, aroundTransfer } = this.#options;
+    if (changes().some(({ type, id }) => type === 'remove' && id === node.id))
+      await aroundTransfer(() => this.#applyWhenFree(changes).then(() => !this.#staying().includes(node.id)));
+    else await this.#applyWhenFree(changes);
   }
 
   /**
-   * Changes the configuration. If another change is in progress, it retries for a while. `changes` is evaluated on each
-   * attempt, because the earlier change may have been a duplicate of this one.
+   * If another change is in progress, this retries for a while. `changes` is evaluated on each attempt, because the
+   * earlier change may have been a duplicate of this one.
    */
-  async #apply(changes: () => readonly MembershipChange[]): Promise<void> {
+  async #applyWhenFree(changes: () => readonly MembershipChange[]): Promise<void> {
     const { node, clock, timeouts } = this.#options;
     const end = clock.monotonicNow() + timeouts.busyMs;
     for (;;) {
@@ -406,7 +410,7 @@ export class MemberChanges {
         if (error.code === 'superseded') return;
         if (error.code !== 'busy' || clock.monotonicNow() > end) throw refusalFor(error);
       }
-      await this.#pause();
+      await pause(clock, RETRY_MS);
     }
   }
 

@@ -32,27 +32,33 @@ it("every node takes the writes of a plain HTTP client with a token, and checks 
     }
 });
 
-it('a planned move of the leader fails no write of a plain HTTP client', async () => {
-  const cluster = await ServerCluster.create();
-  onTestFinished(() => cluster.close());
-  // The long timeout keeps a busy machine from starting an election, or from cutting the handover short.
-  const servers = await cluster.startThree({ electionTimeoutMs: 1_500 });
-  const leader = await cluster.leader();
-  const post = async (url: string, body: object): Promise<number> => {
-    const headers = { 'content-type': 'application/json' };
-    const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
-    await response.arrayBuffer();
-    return response.status;
-  };
-  await cluster.untilSameLog();
-  const statuses = new Set<number>();
-  const moved = new AbortController();
-  const writers = [...servers, ...servers].map(async ({ clientUrl }) => {
-    while (!moved.signal.aborted) statuses.add(await post(`${clientUrl}/v1/kv/count/increment`, {}));
-  });
-  await until('a write', () => statuses.size > 0);
-  statuses.add(await post(`${leader.clientUrl}/v1/leader`, {}));
-  moved.abort();
-  await Promise.all(writers);
-  expect([leader.service.leads, [...statuses]]).toEqual([false, [200]]);
-});
+it.each(['move', 'removal'])(
+  'a planned %s of the leader fails no write of a plain HTTP client',
+  async (change) => {
+    const cluster = await ServerCluster.create();
+    onTestFinished(() => cluster.close());
+    // The long timeout keeps a busy machine from starting an election, or from cutting the handover short.
+    const servers = await cluster.startThree({ electionTimeoutMs: 1_500 });
+    const leader = await cluster.leader();
+    const staying = servers.filter((server) => change === 'move' || server !== leader);
+    const send = async (method: string, url: string): Promise<number> => {
+      const headers = { 'content-type': 'application/json' };
+      const response = await fetch(url, { method, headers, body: '{}' });
+      await response.arrayBuffer();
+      return response.status;
+    };
+    await cluster.untilSameLog();
+    const statuses = new Set<number>();
+    const moved = new AbortController();
+    const writers = [...staying, ...staying, ...staying, ...staying].map(async ({ clientUrl }) => {
+      while (!moved.signal.aborted) statuses.add(await send('POST', `${clientUrl}/v1/kv/count/increment`));
+    });
+    await until('a write', () => statuses.size > 0);
+    const [method, path] = change === 'move' ? ['POST', 'leader'] : ['DELETE', `members/${leader.node?.id}`];
+    statuses.add(await send(method, `${leader.clientUrl}/v1/${path}`));
+    await until('a new leader', () => staying.some((server) => server !== leader && server.service.leads));
+    moved.abort();
+    await Promise.all(writers);
+    expect([leader.service.leads, [...statuses]]).toEqual([false, [200]]);
+  },
+);
