@@ -23,6 +23,11 @@ const RAW = { 'content-type': 'application/octet-stream' };
 
 const asks = async (peer: Peer): Promise<string> => await peer.begin('GET', '/livez').answer();
 
+it.each(['a/%2E%2E/b', 'a\\b'])('explains why it refuses the key %s in a path', async (key) => {
+  const peer = new Peer(await openApis()).begin('DELETE', `/v1/kv/${key}`, { connection: 'close' });
+  expect((await peer.ended()).text).toMatch(/^HTTP\/1\.1 400 .*%2F.*"code":"invalid_request"/s);
+});
+
 describe('when all connections are in use', () => {
   it('a new connection is refused at once, before it sends a request', async () => {
     const apis = await openApis({ maxConnections: 1 });
