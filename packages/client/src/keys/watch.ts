@@ -242,7 +242,8 @@ export class Watch implements AsyncIterable<KeyEvent> {
     if (this.#isIntercepted) await this.#begun;
     if (this.#isAccepted || this.#isAborted) return;
     const { previous = false, only = 'all', maxSilenceMs = MAX_SILENCE_MS, signal } = this.#options;
-    const body = encodeWatch({ range: this.#range, since: 0, waitMs: 0, previous, only });
+    const since = this.#options.since ?? 0;
+    const body = encodeWatch({ range: this.#range, since, waitMs: 0, previous, only });
     try {
       await this.#backend.tryWatch(body, { timeoutMs: maxSilenceMs, signal });
       this.#isAccepted = true;

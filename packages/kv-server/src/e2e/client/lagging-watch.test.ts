@@ -31,3 +31,18 @@ it.each(['stays open', 'is lost'])(
     await events.return();
   },
 );
+
+it('ready() rejects for a watch that begins before the history, and resolves for any later one', async () => {
+  const server = await startAlone();
+  onTestFinished(() => server.end());
+  const kv = await connect({ endpoints: server.clientUrl, timeoutMs: 60_000 });
+  onTestFinished(() => kv.close());
+  for (const value of ['1', '2', '3']) await kv.put('k', value);
+  await kv.compact(2);
+  await expect(kv.watch({ key: 'k', since: 1 }).ready()).rejects.toMatchObject({ code: 'compacted' });
+  await kv.watch({ key: 'k', since: 100 }).ready();
+  const watch = await kv.watch({ key: 'k', since: 3 }).ready();
+  const events = watch[Symbol.asyncIterator]();
+  expect((await events.next()).value?.text).toBe('3');
+  await events.return();
+});
