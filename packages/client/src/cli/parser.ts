@@ -44,6 +44,8 @@ export function newProgram(name: string, io: CliIo, printer: Printer): Command {
         const message = text
           .trim()
           .replace(/^error: /, '')
+          // Commander quotes surplus arguments, which may be a password or a secret value.
+          .replace(/^(too many arguments.*? but got \d+): .*/s, '$1.')
           .replaceAll(/\s*\n\s*/g, ' ');
         if (printer.json) writeErr(`${JSON.stringify({ error: message, code: 'usage' })}\n`);
         else writeErr(`error: ${message} (usage)\n`);

@@ -239,6 +239,12 @@ describe('wrong usage', () => {
     expect(server.received).toEqual([]);
   });
 
+  it('is reported without the surplus arguments, which may be a password', async () => {
+    const { stderr } = await run({ args: ['user', 'set', 'ada', 'open sesame'] });
+    expect(stderr).toMatch(/too many arguments/);
+    expect(stderr).not.toContain('sesame');
+  });
+
   it('is reported for a new password that is not UTF-8', async () => {
     const stdin = Buffer.from('geheimes W\xf6rtchen', 'latin1');
     const { code, stderr } = await run({ args: ['user', 'set', 'ada', '--password'], stdin });
