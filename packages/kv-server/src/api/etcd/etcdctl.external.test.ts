@@ -9,7 +9,7 @@ import { freePorts, TestProcess } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { KvServer } from '../../server/kv-server.ts';
-import { ServerCluster } from '../../testing/server-cluster.ts';
+import { SECRET, ServerCluster } from '../../testing/server-cluster.ts';
 
 const run = promisify(execFile);
 /** On Debian, `etcdctl` is in the package `etcd-client`. */
@@ -26,7 +26,7 @@ describe.skipIf(!isInstalled)('etcdctl', () => {
     // A node admits members only if its options name a peer.
     await cluster.stop('n1');
     await cluster.setMembers('n1', 'n2');
-    server = await cluster.start('n1');
+    server = await cluster.start('n1', { secret: SECRET });
     await server.ready();
     // A login must be answered within the dial timeout, and hashing a password takes long on a busy machine.
     const patience = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
