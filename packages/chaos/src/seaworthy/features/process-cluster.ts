@@ -1,4 +1,5 @@
-import { cp, rm } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { createClient } from '@seaworthy/client';
@@ -13,6 +14,7 @@ import type { RunContext } from '../simulation/features/run-context.ts';
 import { clearedSettings, packagedServer, runServerCommand } from '../system/server.ts';
 
 const NAMES = ['n1', 'n2', 'n3'] as const;
+const SECRET_FILE = 'secret';
 const BACKUP_MS = 20_000;
 const VOTERS_MS = 60_000;
 const POLL_MS = 200;
@@ -54,6 +56,8 @@ export class ProcessCluster {
 
   /** The servers keep their data and logs in `directory`. */
   static async create(run: RunContext, directory: string): Promise<ProcessCluster> {
+    // Access control needs a secret between the nodes.
+    await writeFile(join(directory, SECRET_FILE), randomUUID(), { mode: 0o600 });
     return new ProcessCluster(run, directory, await freePorts(2 * NAMES.length));
   }
 
@@ -150,6 +154,7 @@ export class ProcessCluster {
           ...bootstrap,
         ],
         ...['--listen-clients', node.clients, '--listen-peers', node.peers],
+        ...['--secret-file', join(this.#directory, SECRET_FILE)],
         ...['--election-timeout-ms', String(this.#run.plan.electionTimeoutMs), '--log-format', 'json'],
       ],
       env: clearedSettings(),
