@@ -1,6 +1,6 @@
 import { connect as connectNative } from '@seaworthy/client';
 import { HttpClient, LineClient } from '@seaworthy/test-support/clients';
-import { startServers } from '@seaworthy/test-support/servers';
+import { secretFlags, startServers } from '@seaworthy/test-support/servers';
 
 import { EtcdClient } from './clients/etcd.mjs';
 import { ProbeClient } from './clients/probe.mjs';
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 120_000;
 /** A single node with a client for each API. The stages add what their rows need, such as `lease`. */
 export async function startServer(directory, sizes, moreFlags = []) {
   // Disable syncs. They cost the same at every size, and would hide the costs that grow.
-  const flags = ['--sync', 'none', ...moreFlags];
+  const flags = ['--sync', 'none', ...secretFlags(directory), ...moreFlags];
   const probe = new ProbeClient();
   const cluster = await startServers(directory, { nodes: 1, lines: true, flags, nodeFlags: probe.nodeFlags });
   const [[endpoint], [linePort]] = [cluster.endpoints, cluster.linePorts];
