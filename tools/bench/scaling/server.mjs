@@ -1,3 +1,5 @@
+import { mkdir } from 'node:fs/promises';
+
 import { connect as connectNative } from '@seaworthy/client';
 import { HttpClient, LineClient } from '@seaworthy/test-support/clients';
 import { secretFlags, startServers } from '@seaworthy/test-support/servers';
@@ -9,6 +11,7 @@ const TIMEOUT_MS = 120_000;
 
 /** A single node with a client for each API. The stages add what their rows need, such as `lease`. */
 export async function startServer(directory, sizes, moreFlags = []) {
+  await mkdir(directory, { recursive: true });
   // Disable syncs. They cost the same at every size, and would hide the costs that grow.
   const flags = ['--sync', 'none', ...secretFlags(directory), ...moreFlags];
   const probe = new ProbeClient();
