@@ -13,8 +13,8 @@ declare -A PACKAGE_OF=(
 )
 # The nightly tests of the runner start servers in these languages.
 declare -A LANGUAGES=([go]=golang-go [javac]=default-jdk-headless [ruby]=ruby [rustc]=rustc)
-# Kubernetes, Helm, Bun and Deno come from conda-forge, and systemd is not added to a machine that has none.
-OTHER_PROGRAMS=(promtool kube-apiserver kube-controller-manager kube-scheduler kubectl helm bun deno systemd-analyze)
+# Kubernetes, Helm, Bun, Deno, MinIO and SeaweedFS come from conda-forge, and systemd is not added to a machine that has none.
+OTHER_PROGRAMS=(promtool kube-apiserver kube-controller-manager kube-scheduler kubectl helm bun deno minio weed systemd-analyze)
 
 has() {
   case $1 in
@@ -70,6 +70,8 @@ install_from_conda_forge() {
   has helm || packages+=(kubernetes-helm)
   has bun || packages+=(bun)
   has deno || packages+=(deno)
+  has minio || packages+=(minio-server)
+  has weed || packages+=(seaweedfs)
   [ "${#packages[@]}" -gt 0 ] || return 0
   has micromamba || { echo 'no micromamba'; return; }
   micromamba create -y -q -p "$programs" -c conda-forge "${packages[@]}"

@@ -24,7 +24,7 @@ jobs:
           node-version: 26
           # npm runs as root, and so never fills the cache of the runner's user.
           package-manager-cache: false
-      # .ci/run takes the control plane of Kubernetes, Bun and Deno from conda-forge.
+      # .ci/run takes the control plane of Kubernetes, Bun, Deno, MinIO and SeaweedFS from conda-forge.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none

@@ -29,14 +29,21 @@ export async function forkProgram(
   return { child, said };
 }
 
+interface ProgramOptions {
+  readonly errors?: boolean;
+  readonly stdio?: StdioOptions | undefined;
+  /** Default: the environment of this process. */
+  readonly env?: NodeJS.ProcessEnv;
+}
+
 /** Starts any program. By default its output is dropped; `errors` shows its standard error. */
 export function spawnProgram(
   command: string,
   args: readonly string[],
-  { errors = false, stdio }: { readonly errors?: boolean; readonly stdio?: StdioOptions | undefined } = {},
+  { errors = false, stdio, env }: ProgramOptions = {},
 ): ChildProcess {
   return remembered(
-    spawn(command, args, { stdio: stdio ?? ['ignore', 'ignore', errors ? 'inherit' : 'ignore'] }),
+    spawn(command, args, { stdio: stdio ?? ['ignore', 'ignore', errors ? 'inherit' : 'ignore'], env }),
   );
 }
 
