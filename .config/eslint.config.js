@@ -178,7 +178,8 @@ const portableClient = {
   ignores: [
     ...TESTS,
     'packages/client/src/{cli,bench,backup,text,system/node}/**',
-    'packages/client/src/{cli,util/zod,admin/backup/take-backup,admin/backup/backup-calls}.ts',
+    'packages/client/src/{cli,util/zod}.ts',
+    'packages/client/src/admin/backup/!(no-backup).ts',
   ],
   rules: {
     'no-restricted-globals': [

@@ -247,12 +247,17 @@ export class Client extends Keyspace {
   }
 
   /**
-   * Writes all of the cluster's data, as of one revision, to a file. `seaworthy-server restore` creates a new cluster
-   * from that file. If a backup to the same file was interrupted within the last five minutes, it is resumed. The call
-   * has no time limit of its own.
+   * Writes all of the cluster's data, as of one revision, to a file or to `s3://bucket/name`. `seaworthy-server
+   * restore` creates a new cluster from that backup. If a backup to the same file was interrupted within the last five
+   * minutes, it is resumed. The call has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
-    return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
+    return await takeBackup(this.adminApi('backups'), file, options);
+  }
+
+  /** @internal The HTTP API of the servers. `feature` names what an old server lacks. */
+  adminApi(feature: string): JsonApi {
+    return new JsonApi(this.#settings, this.#end.signal, feature);
   }
 
   /** Fetches the status of every endpoint; does not reject when servers cannot be reached. */

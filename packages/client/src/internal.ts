@@ -5,6 +5,8 @@
  * @packageDocumentation
  */
 export { Histogram } from './bench/histogram.ts';
+export { describeBytes } from './cli/output/printer.ts';
+export { inLine, printable, toJson } from './cli/output/safe-text.ts';
 export { secretIn } from './text/secret.ts';
 export { EncodingError, pemIn, toUtf8 } from './text/to-utf8.ts';
 export { isGarbled } from './util/byte-strings.ts';

@@ -15,6 +15,7 @@ const LOADERS: Record<CommandName, () => Promise<Command>> = {
   inspect: async () => (await import('./commands/inspect.ts')).inspect,
   recover: async () => (await import('./commands/recover/recover.ts')).recover,
   restore: async () => (await import('./commands/restore/restore.ts')).restore,
+  history: async () => (await import('./commands/archive/history.ts')).history,
   certs: async () => (await import('./commands/certs/certs.ts')).certs,
 };
 
@@ -24,7 +25,7 @@ function usage(): string {
     '<command>': { operands: '--help', summary: 'show the flags of a command, and an example' },
   };
   const lines = Object.entries(all).map(
-    ([name, { operands, summary }]) => `seaworthy-server ${`${name} ${operands}`.padEnd(18)}${summary}`,
+    ([name, { operands, summary }]) => `seaworthy-server ${`${name} ${operands}`.padEnd(21)}${summary}`,
   );
   return `Usage: ${lines.join('\n       ')}\n`;
 }

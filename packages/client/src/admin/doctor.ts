@@ -34,6 +34,7 @@ interface Status {
   readonly last: number;
   readonly syncMs?: number | null;
   readonly access?: string;
+  readonly archiveBehindMs?: number;
   readonly clock?: { readonly wallMs: number };
   readonly quota?: { readonly bytes: number; readonly usedBytes: number; readonly setBy: readonly string[] };
 }
@@ -60,6 +61,7 @@ const SLOW_SYNC_MS = 100;
 const FAST_SYNC_MS = 10;
 const FAR_BEHIND = 10_000;
 const CLOCKS_APART_MS = 1_000;
+const ARCHIVE_BEHIND_MS = 60_000;
 
 /** Probes all members of a cluster and runs every check of `seaworthy doctor`. */
 export async function examine(
@@ -83,6 +85,7 @@ export async function examine(
     findClocks(reports),
     findDisks(reports),
     ...findQuota(reports),
+    ...findArchive(reports),
     ...findConditions(reports),
     ...findAccessRules(reports),
     ...findUnencrypted(reports),
@@ -334,6 +337,19 @@ function findQuota(reports: readonly MemberReport[]): Finding[] {
       'quota',
       `${used}. It is set by the memory of ${setBy.join(', ')}; other members have more. To raise it, give ${setBy.length > 1 ? 'them more memory, or remove them' : 'it more memory, or remove it'}`,
     ),
+  ];
+}
+
+/** The member that has heard from the archiver most recently knows best. */
+function findArchive(reports: readonly MemberReport[]): Finding[] {
+  const behindMs = Math.min(...reports.map(({ status }) => status?.archiveBehindMs ?? Infinity));
+  if (behindMs === Infinity) return [];
+  const text = `the archive is at most ${Math.ceil(behindMs / 1_000)} s behind`;
+  if (behindMs < ARCHIVE_BEHIND_MS) return [good('archive', text)];
+  const remedy =
+    'Start `seaworthy backup --continuous` again, or see its output. If it was stopped on purpose, the nodes forget the archive when they restart';
+  return [
+    bad('archive', `the archive lacks the writes of the last ${Math.floor(behindMs / 1_000)} s. ${remedy}`),
   ];
 }
 

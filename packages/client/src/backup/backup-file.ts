@@ -5,6 +5,9 @@ import { BackupError } from './backup-error.ts';
 import { notABackup } from './not-a-backup.ts';
 import { checkKey, cipherKeyOf, headerIn, headerLine, isWeakKey } from './backup-header.ts';
 import type { BackupHeader, BackupKey } from './backup-types.ts';
+import { objectOf } from './store/directory-store.ts';
+import { openObject } from './store/locations.ts';
+import type { StoredObject } from './store/object-store.ts';
 
 /*
  * The backup file format: a line that names the format, a JSON header line with its own checksum, then frames. A frame is
@@ -28,6 +31,7 @@ const MAX_FRAME_BYTES = 64 * 1_048_576;
  */
 const BLOCK_BYTES = 512;
 const DIGEST_BYTES = 32;
+const PIECE_BYTES = 1_048_576;
 
 /** @internal The format line and header of an unencrypted backup. */
 export function backupStart(about: Omit<BackupHeader, 'salt'>): Buffer {
@@ -99,6 +103,41 @@ class FrameCipher {
   }
 }
 
+/** A backup that has no frames yet: its header, its first bytes, and the cipher of its frames. */
+function newBackup(
+  about: Omit<BackupHeader, 'salt'>,
+  passphrase: BackupKey | null,
+): { header: BackupHeader; start: Buffer; frames: FrameCipher } {
+  if (passphrase !== null) checkKey(passphrase);
+  const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
+  const header: BackupHeader = { ...about, salt };
+  const line = headerLine(header);
+  return {
+    header,
+    start: Buffer.concat([Buffer.from(MAGIC), line]),
+    frames: new FrameCipher(line, passphrase),
+  };
+}
+
+/** Turns the chunks of a state into the bytes of a backup, for a destination in which it cannot be resumed. */
+export function encodeBackup(
+  about: Omit<BackupHeader, 'salt'>,
+  passphrase: BackupKey | null,
+  chunks: AsyncIterable<Uint8Array>,
+): { header: BackupHeader; bytes: AsyncIterable<Buffer> } {
+  const { header, start, frames } = newBackup(about, passphrase);
+  async function* encode(): AsyncIterable<Buffer> {
+    const hash = createHash('sha256');
+    yield start;
+    for await (const chunk of chunks) {
+      hash.update(chunk);
+      yield frameOf(frames.close(chunk), 0);
+    }
+    yield frameOf(frames.close(hash.digest()), LAST);
+  }
+  return { header, bytes: encode() };
+}
+
 interface Output {
   readonly path: string;
   readonly file: FileHandle;
@@ -129,15 +168,10 @@ export class BackupWriter {
     about: Omit<BackupHeader, 'salt'>,
     passphrase: BackupKey | null,
   ): Promise<BackupWriter> {
-    if (passphrase !== null) checkKey(passphrase);
-    const salt = passphrase === null ? null : randomBytes(SALT_BYTES).toString('base64');
-    const header: BackupHeader = { ...about, salt };
-    const line = headerLine(header);
-    const frames = new FrameCipher(line, passphrase);
+    const { header, start, frames } = newBackup(about, passphrase);
     // An existing file may be a link, be readable by others, or still be written by another backup.
     await rm(path, { force: true });
     const file = await open(path, 'wx', 0o600);
-    const start = Buffer.concat([Buffer.from(MAGIC), line]);
     await file.writeFile(start);
     return new BackupWriter({ path, file, size: start.length }, header, frames, createHash('sha256'), 0);
   }
@@ -153,7 +187,7 @@ export class BackupWriter {
     });
     if (file === null) return null;
     try {
-      const reader = await BackupReader.begin(file, passphrase);
+      const reader = await BackupReader.begin(await objectOf(file), passphrase);
       if (reader.hasWeakKey) throw new BackupError('the backup was begun with only a part of the key');
       const hash = createHash('sha256');
       let count = 0;
@@ -217,12 +251,12 @@ class BackupReader {
   readonly header: BackupHeader;
   readonly hasWeakKey: boolean;
   position: number;
-  readonly #file: FileHandle;
+  readonly #file: StoredObject;
   readonly #line: Buffer;
   readonly #passphrase: BackupKey | null;
   readonly #frames: FrameCipher;
 
-  private constructor(file: FileHandle, line: Buffer, position: number, passphrase: BackupKey | null) {
+  private constructor(file: StoredObject, line: Buffer, position: number, passphrase: BackupKey | null) {
     this.#file = file;
     this.#line = line;
     this.#passphrase = passphrase;
@@ -233,7 +267,7 @@ class BackupReader {
     this.#frames = new FrameCipher(line, passphrase);
   }
 
-  static async begin(file: FileHandle, passphrase: BackupKey | null): Promise<BackupReader> {
+  static async begin(file: StoredObject, passphrase: BackupKey | null): Promise<BackupReader> {
     const line = await readHeaderLine(file);
     return new BackupReader(file, line, MAGIC.length + line.length, passphrase);
   }
@@ -260,27 +294,21 @@ class BackupReader {
   }
 
   async #read(at: number, length: number): Promise<Buffer | null> {
-    const buffer = Buffer.alloc(length);
-    const { bytesRead } = await this.#file.read(buffer, 0, length, at);
-    return bytesRead === length ? buffer : null;
+    const bytes = await this.#file.read(at, length);
+    return bytes.length === length ? bytes : null;
   }
 }
 
-async function readHeaderLine(file: FileHandle): Promise<Buffer> {
-  const start = Buffer.alloc(MAX_HEADER_BYTES);
-  const { bytesRead } = await file.read(start, 0, start.length, 0);
-  const head = start.subarray(0, bytesRead);
+async function readHeaderLine(file: StoredObject): Promise<Buffer> {
+  const head = await file.read(0, MAX_HEADER_BYTES);
   if (head.toString('latin1', 0, MAGIC.length) !== MAGIC) throw notABackup(head);
   const end = head.indexOf('\n', MAGIC.length) + 1;
   if (end === 0) throw new BackupError('the backup ends within its header');
   return head.subarray(MAGIC.length, end);
 }
 
-/**
- * Reads the header of a backup, which needs no key. Fails with {@link BackupError}, or with the errors of `fs.open`.
- */
-export async function readBackupHeader(path: string): Promise<BackupHeader> {
-  const file = await open(path, 'r');
+/** Reads the header of a backup, which needs no key, and closes the backup. Fails with {@link BackupError}. */
+export async function readBackupHeader(file: StoredObject): Promise<BackupHeader> {
   try {
     return headerIn(await readHeaderLine(file)).header;
   } finally {
@@ -290,13 +318,13 @@ export async function readBackupHeader(path: string): Promise<BackupHeader> {
 
 /** Whether a backup reaches its last frame. This needs no key, and checks no contents. */
 export async function hasLastFrame(path: string): Promise<boolean> {
-  const file = await open(path, 'r');
+  const file = await openObject(path);
   try {
-    const length = Buffer.alloc(LENGTH_BYTES);
     let at = MAGIC.length + (await readHeaderLine(file)).length;
-    while ((await file.read(length, 0, LENGTH_BYTES, at)).bytesRead === LENGTH_BYTES) {
-      if (length.readUInt32LE() >= LAST) return true;
-      at += LENGTH_BYTES + length.readUInt32LE();
+    while (at + LENGTH_BYTES <= file.size) {
+      const length = (await file.read(at, LENGTH_BYTES)).readUInt32LE();
+      if (length >= LAST) return true;
+      at += LENGTH_BYTES + length;
     }
     return false;
   } finally {
@@ -319,13 +347,16 @@ export interface OpenBackup {
 }
 
 /**
- * Opens a backup. `passphrase` is null for a backup that is not encrypted. Fails with {@link BackupError}, or with the
+ * Opens a backup, which may be in S3. `passphrase` is null for a backup that is not encrypted. Fails with {@link BackupError}, or with the
  * errors of `fs.open`.
  *
  * @internal
  */
-export async function openBackup(path: string, passphrase: BackupKey | null): Promise<OpenBackup> {
-  const file = await open(path, 'r');
+export async function openBackup(
+  from: string | StoredObject,
+  passphrase: BackupKey | null,
+): Promise<OpenBackup> {
+  const file = typeof from === 'string' ? await openObject(from) : from;
   try {
     const reader = await BackupReader.begin(file, passphrase);
     return { header: reader.header, hasWeakKey: reader.hasWeakKey, chunks: chunksOf(reader, file) };
@@ -337,7 +368,7 @@ export async function openBackup(path: string, passphrase: BackupKey | null): Pr
 
 async function* chunksOf(
   reader: BackupReader,
-  file: FileHandle,
+  file: StoredObject,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const hash = createHash('sha256');
   try {
@@ -349,11 +380,11 @@ async function* chunksOf(
       }
       if (!hash.digest().equals(frame.bytes))
         throw new BackupError('the backup is damaged: its checksum differs');
-      const { size } = await file.stat();
+      const { size } = file;
       const isPadded = size === Math.ceil(reader.position / BLOCK_BYTES) * BLOCK_BYTES + DIGEST_BYTES;
       if (size !== reader.position && !isPadded)
         throw new BackupError('the backup has extra data after its end');
-      if (isPadded) await checkPaddedDigest(file, size);
+      if (isPadded) await checkPaddedDigest(file);
       return;
     }
     throw new BackupError('the backup is incomplete: its end is missing');
@@ -363,12 +394,11 @@ async function* chunksOf(
 }
 
 /** Checks the trailing digest of a backup that an etcd client saved. */
-async function checkPaddedDigest(file: FileHandle, size: number): Promise<void> {
+async function checkPaddedDigest(file: StoredObject): Promise<void> {
   const hash = createHash('sha256');
-  const end = size - DIGEST_BYTES;
-  for await (const piece of file.createReadStream({ start: 0, end: end - 1, autoClose: false }))
-    hash.update(piece as Buffer);
-  const { buffer } = await file.read(Buffer.alloc(DIGEST_BYTES), 0, DIGEST_BYTES, end);
-  if (!hash.digest().equals(buffer))
+  const end = file.size - DIGEST_BYTES;
+  for (let at = 0; at < end; at += PIECE_BYTES)
+    hash.update(await file.read(at, Math.min(PIECE_BYTES, end - at)));
+  if (!hash.digest().equals(await file.read(end, DIGEST_BYTES)))
     throw new BackupError('the backup is damaged: its trailing checksum differs');
 }

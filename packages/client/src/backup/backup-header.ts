@@ -72,8 +72,12 @@ export function isWeakKey(key: BackupKey | null, { hasBinaryKey }: ReadHeader): 
 /** Derives the AES-256 key. */
 export function cipherKeyOf(key: BackupKey, salt: string, read: ReadHeader): Buffer {
   const bytes = Buffer.from(key);
-  const secret = secretIn(isWeakKey(key, read) ? Buffer.from(bytes.toString()) : bytes);
-  return scryptSync(secret, Buffer.from(salt, 'base64'), 32, KEY_COST);
+  return deriveKey(isWeakKey(key, read) ? bytes.toString() : bytes, Buffer.from(salt, 'base64'));
+}
+
+/** Derives an AES-256 key from a user's secret. */
+export function deriveKey(key: BackupKey, salt: Uint8Array): Buffer {
+  return scryptSync(secretIn(Buffer.from(key)), salt, 32, KEY_COST);
 }
 
 function checksumOf(bytes: Uint8Array): string {

@@ -1,11 +1,13 @@
-// Protects the files that are already where a backup is to be written.
+// Protects the files and objects that are already where a backup is to be written.
 import { existsSync } from 'node:fs';
-import { open, rename, stat } from 'node:fs/promises';
+import { rename, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 import { BackupError } from './backup-error.ts';
 import { readBackupHeader } from './backup-file.ts';
 import type { BackupHeader } from './backup-types.ts';
+import { openFile, syncDirectory } from './store/directory-store.ts';
+import { ObjectStoreError, piecesOf, type ObjectStore, type StoredObject } from './store/object-store.ts';
 
 /**
  * Returns the header of the backup at `path`, or null if there is no file or an empty one. Throws {@link BackupError}
@@ -16,12 +18,32 @@ export async function backupAt(path: string): Promise<BackupHeader | null> {
   const stats = await stat(path);
   if (stats.isDirectory())
     throw new BackupError(`${path} is a directory; name a file, or add --keep to write into the directory`);
-  const refusal = `${path} exists and is not a readable backup; choose another name, or move it away`;
-  if (!stats.isFile()) throw new BackupError(refusal);
-  if (stats.size === 0) return null;
-  return await readBackupHeader(path).catch((cause: unknown) => {
-    throw new BackupError(refusal, { cause });
-  });
+  if (!stats.isFile()) throw notReplaceable(path);
+  return await headerOf(path, openFile(path));
+}
+
+/** Like {@link backupAt}, for an object. */
+export function backupIn(store: ObjectStore, name: string): Promise<BackupHeader | null> {
+  return headerOf(store.locate(name), store.open(name));
+}
+
+async function headerOf(
+  location: string,
+  opening: Promise<StoredObject | null>,
+): Promise<BackupHeader | null> {
+  try {
+    const object = await opening;
+    if (object !== null && object.size > 0) return await readBackupHeader(object);
+    await object?.close();
+    return null;
+  } catch (cause) {
+    throw cause instanceof ObjectStoreError ? cause : notReplaceable(location, cause);
+  }
+}
+
+function notReplaceable(location: string, cause?: unknown): BackupError {
+  const message = `${location} exists and is not a readable backup; choose another name, or move it away`;
+  return new BackupError(message, { cause });
 }
 
 type Origin = Pick<BackupHeader, 'cluster' | 'identity' | 'revision'>;
@@ -31,31 +53,44 @@ export function nameSameCluster(one: Origin, other: Origin): boolean {
   return one.cluster === other.cluster && one.identity === other.identity;
 }
 
-/**
- * Renames the backup at `path`, unless `next` is known to be a later state of the same cluster. It may be the only copy
- * of a lost cluster's data. Returns the new name, or null if the file may be replaced.
- */
+/** Whether `next` is known to be a later state of the same cluster. Otherwise `old` may be the only copy of its data. */
+function supersedes(next: Origin, old: Origin): boolean {
+  return old.identity !== undefined && nameSameCluster(old, next) && old.revision <= next.revision;
+}
+
+/** Renames the backup at `path`, unless `next` supersedes it. Returns the new name, or null if the file may be replaced. */
 export async function setAside(path: string, next: Origin): Promise<string | null> {
   const old = await backupAt(path);
-  if (old === null) return null;
-  if (old.identity !== undefined && nameSameCluster(old, next) && old.revision <= next.revision) return null;
-  const kept = freeName(old.createdAt, (time) => `${path}.${time}`);
+  if (old === null || supersedes(next, old)) return null;
+  const kept = await freeName(old.createdAt, (time) => `${path}.${time}`, existsSync);
   await rename(path, kept);
   return kept;
 }
 
-/** A path that contains a time. A clock that was set back repeats its times, so a taken name yields to the next second. */
-export function freeName(fromMs: number, pathFor: (time: string) => string): string {
+/** Like {@link setAside}, but makes a copy, since an object cannot be renamed. */
+export async function copyAside(store: ObjectStore, name: string, next: Origin): Promise<string | null> {
+  const old = await backupIn(store, name);
+  const object = old === null || supersedes(next, old) ? null : await store.open(name);
+  if (old === null || object === null) return null;
+  const kept = await freeName(old.createdAt, (time) => `${name}.${time}`, store.has.bind(store));
+  await store.write(kept, piecesOf(object));
+  return store.locate(kept);
+}
+
+/** A name that contains a time. A clock that was set back repeats its times, so a taken name yields to the next second. */
+export async function freeName(
+  fromMs: number,
+  nameFor: (time: string) => string,
+  isTaken: (name: string) => boolean | Promise<boolean>,
+): Promise<string> {
   for (let ms = fromMs; ; ms += 1_000) {
-    const path = pathFor(`${new Date(ms).toISOString().slice(0, 19).replaceAll(':', '-')}Z`);
-    if (!existsSync(path)) return path;
+    const name = nameFor(`${new Date(ms).toISOString().slice(0, 19).replaceAll(':', '-')}Z`);
+    if (!(await isTaken(name))) return name;
   }
 }
 
-/** Renames a file durably, because older backups may be deleted next. Not every system can sync a directory. */
+/** Renames a file durably, because older backups may be deleted next. */
 export async function moveIntoPlace(part: string, file: string): Promise<void> {
   await rename(part, file);
-  const directory = await open(dirname(file), 'r').catch(() => null);
-  await directory?.sync().catch(() => undefined);
-  await directory?.close();
+  await syncDirectory(dirname(file));
 }

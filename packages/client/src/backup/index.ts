@@ -1,5 +1,5 @@
 /**
- * The file format of `seaworthy backup`. Exported for Seaworthy's own packages; it may change in
+ * The formats of backups and archives. Exported for Seaworthy's own packages; it may change in
  * any release.
  *
  * @internal
@@ -17,3 +17,18 @@ export {
 } from './backup-file.ts';
 export type { BackupHeader, BackupKey } from './backup-types.ts';
 export { verifyBackup, type VerifiedBackup } from './verify-backup.ts';
+export { Archive, isArchive } from './archive/archive.ts';
+export type { Base, Damage } from './archive/line.ts';
+export {
+  basesFor,
+  describeStretch,
+  outlinesOf,
+  stretchesOf,
+  timeText,
+  type LostLine,
+  type Outline,
+  type Stretch,
+} from './archive/outline.ts';
+export { encodeEntries, entriesOf, type ArchivedEntry, type SegmentHeader } from './archive/segment.ts';
+export { isInS3 } from './store/locations.ts';
+export { ObjectStoreError } from './store/object-store.ts';

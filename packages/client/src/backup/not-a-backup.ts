@@ -5,6 +5,7 @@ const COMPRESSED = /^(1f8b|504b0304|28b52ffd)/;
 /** The magic number of etcd's database, which follows a page header. */
 const ETCD = /^.{32}edda0ced/;
 const REPLICA = 'seaworthy-replica-backup ';
+const SEGMENT = 'seaworthy-archive ';
 const MAGIC_BYTES = 20;
 
 /**
@@ -18,9 +19,11 @@ export function notABackup(head: Buffer): BackupError {
     return new BackupError(
       'this is a backup of a replica, not of the key-value server; use restoreReplica()',
     );
+  if (head.toString('latin1', 0, SEGMENT.length) === SEGMENT)
+    return new BackupError('this is not a backup but one segment of an archive; name the whole archive');
   if (ETCD.test(start))
     return new BackupError(
-      'this is not a backup but a snapshot of etcd; check it with `seaworthy-server restore FILE --verify`',
+      'this is not a backup but a snapshot of etcd; check it with `seaworthy-server restore FILE --verify`, as a local file',
     );
   return new BackupError('this is not a backup');
 }

@@ -1,6 +1,7 @@
 import { openBackup, type OpenBackup } from './backup-file.ts';
 import type { BackupKey } from './backup-types.ts';
 import { checkState } from './state-check.ts';
+import type { StoredObject } from './store/object-store.ts';
 
 /** @internal A backup that can be restored. */
 export interface VerifiedBackup extends Omit<OpenBackup, 'chunks'> {
@@ -14,7 +15,10 @@ export interface VerifiedBackup extends Omit<OpenBackup, 'chunks'> {
  *
  * @internal
  */
-export async function verifyBackup(path: string, key: BackupKey | null): Promise<VerifiedBackup> {
-  const { chunks, ...about } = await openBackup(path, key);
+export async function verifyBackup(
+  from: string | StoredObject,
+  key: BackupKey | null,
+): Promise<VerifiedBackup> {
+  const { chunks, ...about } = await openBackup(from, key);
   return { ...about, bytes: await checkState(about.header, chunks) };
 }

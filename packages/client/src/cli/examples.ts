@@ -43,6 +43,7 @@ const EXAMPLES = [
   'token list --json',
   'token delete 3f9a1c0e7b52d846',
   'backup monday.backup',
+  'backup s3://bucket/prod --continuous --key-file key',
   'backup verify monday.backup',
   'export users/ > users.jsonl',
   'import users.jsonl --skip-existing',

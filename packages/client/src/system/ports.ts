@@ -63,6 +63,8 @@ export interface JsonRequest {
    * balancer. The connection is closed when the signal is aborted. If undefined, the request gets its own connection.
    */
   readonly connection?: AbortSignal | undefined;
+  /** @internal The size of the largest response, if that is more than 1 MiB. */
+  readonly maxBytes?: number | undefined;
 }
 
 /** A server's response, successful or not. */

@@ -18,8 +18,13 @@ export const COMMANDS = {
   },
   restore: {
     operands: 'FILE',
-    summary: 'create a cluster from a backup or an etcd snapshot',
+    summary: 'create a cluster from a backup, an archive or an etcd snapshot',
     example: 'monday.backup --node-id n1 --data-dir restored/n1',
+  },
+  history: {
+    operands: 'ARCHIVE KEY',
+    summary: 'show who changed a key, and what it was before',
+    example: 's3://bucket/prod config/limits --key-file key',
   },
   certs: {
     operands: 'DIR [NODE]…',

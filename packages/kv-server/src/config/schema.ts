@@ -94,7 +94,7 @@ export const configurationSchema = z.strictObject({
   }),
   'restore-from': described(path(), {
     description:
-      'Backup or etcd snapshot from which a new cluster starts; give it to all nodes. The file is ignored if any node has data',
+      'Backup, archive or etcd snapshot from which a new cluster starts; give it to all nodes. The file is ignored if any node has data',
     placeholder: 'file',
     defaultText: 'none',
   }),

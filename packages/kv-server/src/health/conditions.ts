@@ -139,6 +139,10 @@ export class Conditions {
     });
   }
 
+  isWrong(name: string): boolean {
+    return this.#wrong.has(name);
+  }
+
   stop(): void {
     this.#cancel();
   }

@@ -58,6 +58,11 @@ function observeConditions(registry: MetricRegistry, { monitor }: MetricSources)
   add(registry, 'gauge', 'seaworthy_condition', help, (observe) => {
     for (const { name, ok } of monitor.conditions?.all ?? []) observe(ok ? 0 : 1, { name });
   });
+  const lag = 'Age of the oldest write that the archive may lack; absent without an archiver';
+  add(registry, 'gauge', 'seaworthy_archive_lag_seconds', lag, (observe) => {
+    const behindMs = monitor.archiveBehindMs();
+    if (behindMs !== undefined) observe(behindMs / MS_PER_SECOND);
+  });
 }
 
 function observeService(registry: MetricRegistry, sources: MetricSources): void {

@@ -80,6 +80,8 @@ export class NodeMonitor {
   connections = (): number => 0;
   /** The members whose memory size determines the quota. */
   quotaSetBy = (): string[] => [];
+  /** The age of the oldest write that the archive may lack, if an archiver has reported. */
+  archiveBehindMs = (): number | undefined => undefined;
   /** Whether clients are refused until the user root exists. */
   awaitsRoot = (): boolean => false;
   /** Why the node serves no client, or is about to stop, because a port lacks protection; null otherwise. */
@@ -121,6 +123,7 @@ export class NodeMonitor {
     if (this.node === null) return null;
     const { clock, clusterId, stateMachine, findUrl } = this.#options;
     const { id, voters, peers, ...status } = this.node.status();
+    const archiveBehindMs = this.archiveBehindMs();
     return {
       node: id,
       cluster: clusterId,
@@ -139,6 +142,7 @@ export class NodeMonitor {
         setBy: this.quotaSetBy(),
       },
       access: !stateMachine.access.isOn ? 'off' : stateMachine.access.isStrict ? 'strict' : 'on',
+      ...(archiveBehindMs === undefined ? {} : { archiveBehindMs }),
       ...(withHash ? { stateHash: stateMachine.hash() } : {}),
       clock: { wallMs: clock.wallNow(), monotonicMs: clock.monotonicNow() },
     };

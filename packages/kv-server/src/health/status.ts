@@ -51,6 +51,10 @@ export const statusAnswer = z
       .enum(['off', 'on', 'strict'])
       .optional()
       .openapi({ description: 'The mode of access control.' }),
+    archiveBehindMs: z.int().optional().openapi({
+      description:
+        'The age of the oldest write that the archive may lack. Absent if no archiver has reported since this node started.',
+    }),
     stateHash: z
       .string()
       .optional()

@@ -2,11 +2,18 @@ import type { KeyValueStore } from './keys/key-value-store.ts';
 import { keysOf, type Leases } from './leases/leases.ts';
 
 /** Ends the leases that have expired at log time `now`. Each lease's keys are deleted at a separate revision. */
-export function endLeases(leases: Leases, store: KeyValueStore, now: number, level: number): void {
+export function endLeases(
+  leases: Leases,
+  store: KeyValueStore,
+  now: number,
+  level: number,
+  onEnded?: () => void,
+): void {
   for (const lease of leases.advance(now, level)) {
     leases.remove(lease);
     store.begin();
     for (const key of keysOf(lease)) store.delete(key);
     store.commit();
+    onEnded?.();
   }
 }

@@ -87,6 +87,11 @@ export class KvStateMachine implements StateMachine<Replies> {
   onLevel: () => void = () => undefined;
   /** @internal Called after entries were applied. */
   onApplied: () => void = () => undefined;
+  /**
+   * @internal Called after each command with its sender, and after each lease that has expired. Each of these steps
+   * makes at most one revision, so the replay of an archive can see every revision, even within an entry.
+   */
+  onStep: ((cause: Sender | 'expiry' | null) => void) | null = null;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
   /**
@@ -378,7 +383,9 @@ export class KvStateMachine implements StateMachine<Replies> {
       return refusal('invalid_request', 'a session is opened by an entry of its own');
     this.#advance(command.time);
     const refused = this.#access.isOn ? whyCommandRefused(this, index, command, sender) : null;
-    return refused ?? this.#execute(index, command);
+    const reply = refused ?? this.#execute(index, command);
+    this.onStep?.(sender);
+    return reply;
   }
 
   /** Advances log time to `time`, and expires sessions, leases and history. */
@@ -387,11 +394,13 @@ export class KvStateMachine implements StateMachine<Replies> {
     const now = this.#logTime;
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
     if (!rulesAt(this.#level).keepsHistory || time === 0) return;
-    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level);
+    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level, this.#onExpired);
     if (now < this.#marks.dueAt) return;
     const old = this.#marks.advance(now, this.revision, historyMsOf(this.#settings));
     if (old > 0) compactAt(this.#level, this.#store, old);
   }
+
+  readonly #onExpired = (): void => this.onStep?.('expiry');
 
   #applySettings(data: Uint8Array): Reply {
     const settings = decodeSettings(data);

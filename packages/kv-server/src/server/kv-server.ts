@@ -37,6 +37,7 @@ import type { KvService } from '../service/kv-service.ts';
 import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
+import { Archiving } from './archiving.ts';
 import { checkOptionNames } from './check-option-names.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
@@ -78,6 +79,7 @@ export class KvServer {
   #metrics: Metrics | null = null;
   readonly #loopDelay: LoopDelay;
   readonly #backups: Backups;
+  readonly #archiving: Archiving;
   #trimmer: DiskTrimmer | null = null;
   readonly #rootCreator: RootCreator | null;
   readonly #protection: ProtectionGuard;
@@ -129,6 +131,14 @@ export class KvServer {
     this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
     this.#backups.identity = () => this.#member.membership?.memberIdentity?.identity;
+    this.#archiving = new Archiving({
+      clock,
+      machine: stateMachine,
+      privileges: this.#service.privileges,
+      member: this.#member,
+      hasRoom: () => this.#monitor.conditions?.isWrong('disk-space') !== true,
+    });
+    this.#monitor.archiveBehindMs = () => this.#archiving.reports.behindMs;
     const { rootPassword: password } = options;
     this.#rootCreator =
       password === undefined
@@ -274,6 +284,7 @@ export class KvServer {
       changeMembers: (change) => this.#changeMembers(change),
       accounts,
       backups: this.#backups,
+      logFeed: this.#archiving.feed,
       defragment: async () => (await this.#trimmer?.defragment()) ?? false,
       certificates,
     });
@@ -328,14 +339,14 @@ export class KvServer {
           digests: this.#digests,
           smallMembers: () => this.#memory?.problems ?? [],
         });
-        monitor.log = new MonitoredLogStore(storage.logStore, this.#options.clock, this.#tracer);
+        const log = this.#archiving.wrap(storage.logStore);
+        monitor.log = new MonitoredLogStore(log, this.#options.clock, this.#tracer);
         return monitor.log;
       },
-      extendHooks: (hooks) =>
-        withDigests(
-          withHandover(this.#protection.extend(this.#memoryReports?.extend(hooks) ?? hooks), this.#service),
-          this.#digests,
-        ),
+      extendHooks: (given) => {
+        const hooks = this.#archiving.extend(this.#memoryReports?.extend(given) ?? given);
+        return withDigests(withHandover(this.#protection.extend(hooks), this.#service), this.#digests);
+      },
       wrapTransport: (transport) => {
         monitor.meters.peers.attach(transport);
         return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
@@ -408,6 +419,7 @@ export class KvServer {
   #onEvent(event: NodeEvent): void {
     this.#monitor.see(event);
     this.#trimmer?.see(event);
+    this.#archiving.see(event);
     this.#options.onEvent(event);
     if (event.type === 'role') this.#wakeReady();
     if (event.type === 'stopped' || event.type === 'failed') this.#endReady();

@@ -27,6 +27,7 @@ import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import type { Accounts } from '../service/auth/accounts.ts';
 import type { Caller } from '../service/auth/caller.ts';
+import type { LogFeed } from '../service/archive/log-feed.ts';
 import type { Backups } from '../service/backups.ts';
 import type { KvService } from '../service/kv-service.ts';
 import type { CompleteOptions } from './server-options.ts';
@@ -41,6 +42,7 @@ export interface ApiDependencies {
   readonly changeMembers: ChangeMembers;
   readonly accounts: Accounts;
   readonly backups: Backups;
+  readonly logFeed: LogFeed;
   readonly defragment: () => Promise<boolean>;
   /** The certificates for all client connections, or null if those connections are not encrypted. */
   readonly certificates: Certificates | null;
@@ -138,6 +140,7 @@ export async function openApis(options: CompleteOptions, dependencies: ApiDepend
     probes: () => probesFrom(seen),
     accounts,
     backups,
+    logFeed: dependencies.logFeed,
     onInternal,
     watchers,
     clock,

@@ -1,13 +1,22 @@
 import { BackupError } from '../../backup/backup-error.ts';
 import { BackupWriter, hasLastFrame } from '../../backup/backup-file.ts';
-import { backupAt, moveIntoPlace, nameSameCluster, setAside } from '../../backup/backup-target.ts';
+import {
+  backupAt,
+  backupIn,
+  copyAside,
+  moveIntoPlace,
+  nameSameCluster,
+  setAside,
+} from '../../backup/backup-target.ts';
 import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
+import { isInS3, splitLocation, withStore } from '../../backup/store/locations.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
 import { ANY, optionsCheck } from '../../system/check-options.ts';
 import type { JsonApi } from '../http/json-api.ts';
 import { withConnection } from '../http/sticky-connection.ts';
 import { BackupCalls, type Begun } from './backup-calls.ts';
+import { uploadBackup } from './upload-backup.ts';
 
 export interface BackupProgress {
   readonly bytes: number;
@@ -42,19 +51,36 @@ const checkBackupOptions = optionsCheck<BackupOptions>({
 
 /**
  * Downloads a cluster's state from one server into `<file>.part`, and renames that to `file` once
- * it is complete.
+ * it is complete. An object in S3 appears only when it is complete anyway.
  */
 export async function takeBackup(api: JsonApi, file: string, options: BackupOptions): Promise<BackupHeader> {
   checkBackupOptions('backup', options);
   try {
     return await withConnection((connection) =>
-      take(new BackupCalls(api, connection, options.signal), file, options),
+      (isInS3(file) ? upload : take)(new BackupCalls(api, connection, options.signal), file, options),
     );
   } catch (error) {
     if (error instanceof BackupError)
       throw new SeaworthyError('invalid_argument', error.message, { cause: error });
     throw error;
   }
+}
+
+async function upload(calls: BackupCalls, location: string, options: BackupOptions): Promise<BackupHeader> {
+  const { key = null, onProgress, onSetAside } = options;
+  const serializable = isSerializable({ consistency: options.consistency });
+  const [folder, name] = splitLocation(location);
+  if (name === '')
+    throw new BackupError(`${location} is a folder; name an object, or add --keep to write into the folder`);
+  return await withStore(folder, async (store) => {
+    await backupIn(store, name);
+    const prepare = async (begun: Begun): Promise<string> => {
+      const kept = await copyAside(store, name, begun);
+      if (kept !== null) onSetAside?.(kept);
+      return name;
+    };
+    return await uploadBackup(calls, { store, key, serializable, prepare, onProgress });
+  });
 }
 
 async function take(calls: BackupCalls, file: string, options: BackupOptions): Promise<BackupHeader> {

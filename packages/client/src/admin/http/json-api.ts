@@ -56,6 +56,10 @@ export class JsonApi {
     this.#feature = feature;
   }
 
+  get endpoints(): readonly Endpoint[] {
+    return this.#settings.endpoints;
+  }
+
   knows(endpoint: Endpoint): boolean {
     return this.#settings.endpoints.includes(endpoint);
   }

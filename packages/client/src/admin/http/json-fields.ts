@@ -66,6 +66,10 @@ export class JsonFields {
     return new JsonFields(this.#endpoint, name, this.#values[field]);
   }
 
+  objectOrNull(field: string, name: string): JsonFields | null {
+    return this.#values[field] === null ? null : this.object(field, name);
+  }
+
   /** A list of objects, each called `name` in error messages. */
   objects(field: string, name: string): JsonFields[] {
     const value = this.#values[field];

@@ -6,6 +6,8 @@ import type { StickyConnection } from './sticky-connection.ts';
 /** A request to the HTTP API. `path` follows `/v1/`, unless it begins with a slash. */
 export interface HttpRequest extends Pick<JsonRequest, 'method' | 'body'> {
   readonly path: string;
+  /** Default: 1 MiB. */
+  readonly maxBytes?: number;
 }
 
 export interface SendOptions extends Omit<TimeLimit, 'clock'> {
@@ -17,11 +19,11 @@ export interface SendOptions extends Omit<TimeLimit, 'clock'> {
 export function send(
   { clock, requestJson }: ClientPorts,
   endpoint: Endpoint,
-  { method, path, body }: HttpRequest,
+  { method, path, body, maxBytes }: HttpRequest,
   { timeoutMs, signals, connection }: SendOptions,
 ): Promise<JsonAnswer> {
   const url = path.startsWith('/') ? `${endpoint}${path}` : `${endpoint}/v1/${path}`;
   return withTimeout(endpoint, { clock, timeoutMs, signals }, (signal) =>
-    requestJson({ method, url, body, connection: connection?.signal }, signal),
+    requestJson({ method, url, body, maxBytes, connection: connection?.signal }, signal),
   );
 }

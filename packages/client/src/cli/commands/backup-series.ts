@@ -1,10 +1,7 @@
-// The backups that `--every` and `--keep` put into one directory.
-import { existsSync } from 'node:fs';
-import { readdir, readFile, rename, rm, unlink, writeFile } from 'node:fs/promises';
-import { basename, join } from 'node:path';
-
-import { backupAt, freeName, nameSameCluster } from '../../backup/backup-target.ts';
+// The backups that `--every` and `--keep` put into one directory, or under one prefix in S3.
+import { backupIn, freeName, nameSameCluster } from '../../backup/backup-target.ts';
 import type { BackupHeader } from '../../backup/backup-types.ts';
+import { ObjectStoreError, type ObjectStore } from '../../backup/store/object-store.ts';
 
 const SUFFIX = '.seaworthy-backup';
 /**
@@ -22,9 +19,9 @@ const LOWER_REVISION = 'has a higher revision than the next backup, so the clust
 const OTHER_CLUSTER = 'is the last backup of another cluster, or does not say which cluster it is of';
 const UNREADABLE = 'cannot be read as a backup';
 
-/** The path for a backup that begins now. */
-export function nextInSeries(directory: string): string {
-  return freeName(Date.now(), (time) => join(directory, `${time}${SUFFIX}`));
+/** The name for a backup that begins now. */
+export function nextInSeries(store: ObjectStore): Promise<string> {
+  return freeName(Date.now(), (time) => `${time}${SUFFIX}`, store.has.bind(store));
 }
 
 /**
@@ -34,31 +31,24 @@ function isInSeries(name: string): boolean {
   return name.replace(/^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ/, '/') === `/${SUFFIX}`;
 }
 
-/** The paths of the backups of a series, the oldest first. */
-async function seriesIn(directory: string): Promise<readonly string[]> {
-  const names = (await readdir(directory)).filter((name) => isInSeries(name)).sort();
-  const order = join(directory, ORDER);
-  const listed = existsSync(order) ? (await readFile(order, 'utf8')).split('\n') : [];
+/** The names of the backups of a series, the oldest first. */
+async function seriesIn(store: ObjectStore): Promise<readonly string[]> {
+  const names: string[] = [];
+  for await (const name of store.list('')) if (isInSeries(name)) names.push(name);
+  const listed = (await store.read(ORDER))?.toString().split('\n') ?? [];
   // A backup that is not in the list was taken after the list was written, for example just before a crash.
-  const ordered = new Set([...listed.filter((name) => names.includes(name)), ...names]);
-  return [...ordered].map((name) => join(directory, name));
+  return [...new Set([...listed.filter((name) => names.includes(name)), ...names])];
 }
 
 /** Makes `file` the newest backup of its series, whatever its name says. */
-export async function placeLast(directory: string, file: string): Promise<void> {
-  await storeOrder(directory, [...(await seriesIn(directory)).filter((other) => other !== file), file]);
+export async function placeLast(store: ObjectStore, file: string): Promise<void> {
+  await storeOrder(store, [...(await seriesIn(store)).filter((other) => other !== file), file]);
 }
 
-async function storeOrder(directory: string, files: readonly string[]): Promise<void> {
-  const names = files.map((path) => basename(path));
-  const order = join(directory, ORDER);
-  if (names.join() === names.toSorted().join()) return await rm(order, { force: true });
-  await writeFile(`${order}.new`, names.map((name) => `${name}\n`).join(''), { flush: true });
-  await rename(`${order}.new`, order);
-}
-
-function isMarked(file: string): boolean {
-  return existsSync(`${file}${MARK}`);
+async function storeOrder(store: ObjectStore, names: readonly string[]): Promise<void> {
+  if (names.join() !== names.toSorted().join())
+    await store.write(ORDER, [Buffer.from(names.map((name) => `${name}\n`).join(''))]);
+  else if (await store.has(ORDER)) await store.delete(ORDER);
 }
 
 /**
@@ -67,18 +57,21 @@ function isMarked(file: string): boolean {
  * nor counted, and neither is a backup whose cluster then went back to a lower revision.
  */
 export async function removeOld(
-  directory: string,
+  store: ObjectStore,
   keep: number,
   onKept: (file: string, why: string) => void,
 ): Promise<void> {
   const counted: string[] = [];
   /** The headers that were read so far, the oldest first. */
   const later: BackupHeader[] = [];
-  for (const file of (await seriesIn(directory)).toReversed()) {
-    const header = await backupAt(file).catch(() => undefined);
+  for (const file of (await seriesIn(store)).toReversed()) {
+    const header = await backupIn(store, file).catch((error: unknown) => {
+      if (error instanceof ObjectStoreError) throw error;
+      return undefined;
+    });
     const next = header && later.find((each) => nameSameCluster(each, header));
     if (header) later.unshift(header);
-    if (isMarked(file)) continue;
+    if (await store.has(`${file}${MARK}`)) continue;
     if (header === undefined) onKept(file, UNREADABLE);
     else if (header === null || later.length === 1) counted.push(file);
     else if (!next) {
@@ -87,17 +80,16 @@ export async function removeOld(
     } else if (next.revision >= header.revision) counted.push(file);
     else {
       // The evidence disappears when the next backup is deleted, so it is recorded.
-      await writeFile(`${file}${MARK}`, '', { flush: true });
+      await store.write(`${file}${MARK}`, []);
       onKept(file, LOWER_REVISION);
     }
   }
-  for (const file of counted.slice(keep).reverse()) await unlink(file);
-  await storeOrder(directory, await seriesIn(directory));
+  for (const file of counted.slice(keep).reverse()) await store.delete(file);
+  await storeOrder(store, await seriesIn(store));
 }
 
 /** Deletes partial files. A failed backup in a series is never resumed, because each backup gets a new name. */
-export async function removeUnfinished(directory: string): Promise<void> {
-  for (const name of await readdir(directory))
-    if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length)))
-      await unlink(join(directory, name));
+export async function removeUnfinished(store: ObjectStore): Promise<void> {
+  for await (const name of store.list(''))
+    if (name.endsWith('.part') && isInSeries(name.slice(0, -'.part'.length))) await store.delete(name);
 }

@@ -4,7 +4,8 @@ import { setTimeout } from 'node:timers/promises';
 
 import type { Command } from 'commander';
 import type { BackupOptions } from '../../admin/backup/take-backup.ts';
-import { BackupError, verifyBackup, type BackupHeader } from '../../backup/index.ts';
+import { BackupError, isArchive, verifyBackup, type BackupHeader } from '../../backup/index.ts';
+import { isInS3, withStore } from '../../backup/store/locations.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import { suggestionFor } from '../../util/nearest.ts';
 import { untilInterrupted } from '../interruption.ts';
@@ -14,6 +15,7 @@ import { TerminalLine } from '../output/terminal-line.ts';
 import { unknownWord } from '../parser.ts';
 import { timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
+import { printVerified, runArchiver } from './archive.ts';
 import { nextInSeries, placeLast, removeOld, removeUnfinished } from './backup-series.ts';
 
 const KEY_FILE = 'file with a secret of at least 16 characters or bytes that encrypts the backup';
@@ -21,23 +23,29 @@ const SET_ASIDE = 'the earlier backup may be of another cluster, or has a higher
 const WEAK_KEY =
   'this binary key was read as text when the backup was taken, so other keys may open the backup too; take a new one';
 const MIB = 1_048_576;
+const DAY_MS = 86_400_000;
+const RETAIN = { minMs: 10_000, maxMs: 36_500 * DAY_MS };
+const DEFAULT_RETAIN_MS = 7 * DAY_MS;
 
 interface BackupFlags {
   readonly keyFile?: string;
   readonly serializable?: true;
   readonly every?: number;
   readonly keep?: number;
+  readonly continuous?: true;
+  readonly retain?: number;
 }
 
 /** Adds the backup commands. */
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
     .command('backup')
-    .description('write a backup of the whole cluster to a file')
+    .description('back up the whole cluster, once or continuously, to a file or to S3')
     .usage(
-      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> [--every 1h] [--keep 24]',
+      '<file> [--key-file <file>] [--serializable]\n       seaworthy backup <directory> [--every 1h] [--keep 24]\n' +
+        '       seaworthy backup <directory> --continuous [--retain 7d]',
     )
-    .argument('<file>', 'the file to write; with --every or --keep, a directory')
+    .argument('<file>', 'a path or s3://bucket/name; with --every, --keep or --continuous, a directory')
     .option('--key-file <file>', KEY_FILE)
     .option(
       '--serializable',
@@ -53,22 +61,32 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       'number of backups to keep in the directory; older ones are deleted (default: all)',
       parsePositive,
     )
+    .option('--continuous', 'keep an archive, from which any second can be restored, until Ctrl-C')
+    .option(
+      '--retain <time>',
+      'with --continuous: how far back the archive reaches (default: 7d)',
+      timeParser('--retain', context.stderr, RETAIN),
+    )
     .addHelpText(
       'after',
       '\nThe backup holds all keys, leases and users at one revision. Writes continue meanwhile. If it is\n' +
         'interrupted and nothing has changed since, the same command resumes it. The last backup of another\n' +
-        'cluster is never deleted or overwritten. To restore a backup: seaworthy-server restore.',
+        'cluster is never deleted or overwritten. To restore a backup: seaworthy-server restore.\n' +
+        'S3 is configured by the usual AWS variables, such as AWS_ENDPOINT_URL and AWS_ACCESS_KEY_ID.',
     )
     .action((file: string, flags: BackupFlags) => {
       if (backup.args.length > 1)
         throw suggestionFor(file, ['verify']) === undefined
           ? new UsageError('too many arguments: backup takes one file')
           : unknownWord(backup, file);
+      if (flags.continuous === true) return keepArchive(context, file, flags);
+      if (flags.retain !== undefined)
+        throw new UsageError('--retain needs --continuous; other backups take --keep');
       return flags.every === undefined ? takeOne(context, file, flags) : takeMany(context, file, flags);
     });
   backup
     .command('verify')
-    .description('read a backup and check that it can be restored')
+    .description('read a backup or an archive, and check that it can be restored')
     .argument('<file>')
     .option('--key-file <file>', KEY_FILE)
     .action((file: string, flags: BackupFlags) => {
@@ -82,9 +100,20 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
   backup.allowExcessArguments();
 }
 
+function keepArchive(context: CommandContext, location: string, flags: BackupFlags): Promise<void> {
+  const other = (['every', 'keep', 'serializable'] as const).find((name) => flags[name] !== undefined);
+  if (other !== undefined)
+    throw new UsageError(`--continuous takes no --${other}${other === 'keep' ? '; use --retain 7d' : ''}`);
+  return runArchiver(context, location, keyIn(flags) ?? null, flags.retain ?? DEFAULT_RETAIN_MS);
+}
+
 async function takeOne(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
   const { keep } = flags;
-  if (keep !== undefined && statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true)
+  if (
+    keep !== undefined &&
+    !isInS3(file) &&
+    statSync(file, { throwIfNoEntry: false })?.isDirectory() !== true
+  )
     throw new UsageError('--keep needs --every, or a directory that exists');
   await untilInterrupted(context, async (signal) => {
     if (keep !== undefined) return await addToSeries(context, file, { ...optionsIn(flags), keep }, signal);
@@ -123,7 +152,7 @@ async function takeMany(context: CommandContext, directory: string, flags: Backu
   const { every = 0, keep = Infinity } = flags;
   const options = optionsIn(flags);
   const printer = context.printer();
-  await mkdir(directory, { recursive: true });
+  if (!isInS3(directory)) await mkdir(directory, { recursive: true });
   await untilInterrupted(context, async (signal) => {
     for (;;) {
       const began = performance.now();
@@ -145,20 +174,26 @@ async function addToSeries(
   { keep, ...options }: BackupOptions & { readonly keep: number },
   signal: AbortSignal,
 ): Promise<void> {
-  const file = nextInSeries(directory);
-  await removeUnfinished(directory);
-  const header = await take(context, file, options, signal);
-  await placeLast(directory, file);
-  context.printer().result(`${file}: ${format(header)}`, describe(file, header));
-  if (keep === Infinity) return;
-  await removeOld(directory, keep, (kept, why) =>
-    context.stderr.write(`${kept} ${why}. It is kept until you delete it\n`),
-  );
+  await withStore(directory, async (store) => {
+    const name = await nextInSeries(store);
+    const file = store.locate(name);
+    await removeUnfinished(store);
+    const header = await take(context, file, options, signal);
+    await placeLast(store, name);
+    context.printer().result(`${file}: ${format(header)}`, describe(file, header));
+    if (keep === Infinity) return;
+    await removeOld(store, keep, (kept, why) =>
+      context.stderr.write(`${store.locate(kept)} ${why}. It is kept until you delete it\n`),
+    );
+  });
 }
 
 async function verify(context: CommandContext, file: string, flags: BackupFlags): Promise<void> {
   const printer = context.printer();
   try {
+    if (await isArchive(file)) return await printVerified(context, file, keyIn(flags) ?? null);
+    if (!isInS3(file) && statSync(file, { throwIfNoEntry: false })?.isDirectory() === true)
+      throw new BackupError('this directory is not an archive; name an archive, or one backup');
     const { header, bytes, hasWeakKey } = await verifyBackup(file, keyIn(flags) ?? null);
     if (hasWeakKey) context.stderr.write(`${file}: ${WEAK_KEY}\n`);
     printer.result(`${file} is whole: ${format(header)}`, { ...describe(file, header), bytes });

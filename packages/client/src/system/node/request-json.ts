@@ -9,7 +9,7 @@ import { explainTls } from './explain-tls.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
 /**
- * Sends requests over HTTP; follows no redirects and reads no more than 1 MiB. Unlike `fetch`, it
+ * Sends requests over HTTP; follows no redirects and by default reads no more than 1 MiB. Unlike `fetch`, it
  * blocks no ports.
  */
 export function jsonRequests(security: Security): RequestJson {
@@ -29,7 +29,7 @@ export function jsonRequests(security: Security): RequestJson {
   return async (request, signal) => {
     const options = { ...optionsFor(request.url, signal), ...tls, signal, agent: agentOf(request) };
     const response = await respond(request, security, options);
-    return { status: response.statusCode ?? 0, body: parseJson(await readText(response)) };
+    return { status: response.statusCode ?? 0, body: parseJson(await readText(response, request.maxBytes)) };
   };
 }
 
@@ -54,12 +54,12 @@ function respond(
   });
 }
 
-async function readText(response: IncomingMessage): Promise<string> {
+async function readText(response: IncomingMessage, maxBytes = MAX_JSON_BYTES): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Uint8Array>) {
     bytes += chunk.length;
-    if (bytes > MAX_JSON_BYTES) throw new Error(`answered with more than ${MAX_JSON_BYTES} bytes`);
+    if (bytes > maxBytes) throw new Error(`answered with more than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   return new TextDecoder().decode(Buffer.concat(chunks));

@@ -6,6 +6,7 @@ import { runInSlices } from '@seaworthy/replica/internal';
 import { watchSlots } from '../shared/watch-feed.ts';
 import type { Semaphore } from '../../admission/semaphore.ts';
 import type { NodeProbe } from '../../health/node-report.ts';
+import type { LogFeed } from '../../service/archive/log-feed.ts';
 import type { Accounts } from '../../service/auth/accounts.ts';
 import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
@@ -14,6 +15,7 @@ import { addEtcdRoutes } from '../etcd/gateway.ts';
 import type { EtcdHealth } from '../etcd/health.ts';
 import type { Method } from '../grpc/method.ts';
 import { addAccessRoutes } from '../http/access-routes.ts';
+import { addArchiveRoute } from '../http/archive-route.ts';
 import { addBackupRoutes } from '../http/backup-routes.ts';
 import { addKvRoutes } from '../http/kv-routes.ts';
 import { addLeaseRoutes } from '../http/lease-routes.ts';
@@ -38,6 +40,8 @@ export interface HttpApiOptions {
   readonly accounts?: Accounts;
   /** Serves backups. Default: no backup routes. */
   readonly backups?: Backups;
+  /** @internal Serves the log to archivers. Default: no such route. */
+  readonly logFeed?: LogFeed;
   /** The methods of etcd's JSON gateway. Default: no gateway. */
   readonly etcd?: ReadonlyMap<string, Method>;
   /** @internal Serves etcd's version and health checks. Default: none. */
@@ -59,6 +63,7 @@ const OPTION_NAMES: OptionNames<HttpApiOptions> = {
   probes: true,
   accounts: true,
   backups: true,
+  logFeed: true,
   etcd: true,
   etcdHealth: true,
   live: true,
@@ -80,6 +85,7 @@ export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
     probes,
     accounts,
     backups,
+    logFeed,
     etcd,
     etcdHealth,
     live,
@@ -99,6 +105,7 @@ export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
   if (probes !== undefined) addMemberStatusRoute(router, probes, operations);
   if (accounts !== undefined) addAccessRoutes(router, accounts, service.memory);
   if (backups !== undefined) addBackupRoutes(router, service, backups, operations);
+  if (logFeed !== undefined) addArchiveRoute(router, logFeed, operations);
   router.add(
     {
       method: 'get',
@@ -108,7 +115,7 @@ export function createHttpApi(options: HttpApiOptions): OpenAPIHono {
     },
     async () => {
       const routes = JSON.stringify(
-        [changeMembers, probes, accounts, backups].map((given) => given !== undefined),
+        [changeMembers, probes, accounts, backups, logFeed].map((given) => given !== undefined),
       );
       const description = descriptions.get(routes) ?? (await (describing ??= describe(router, clock)));
       descriptions.set(routes, description);

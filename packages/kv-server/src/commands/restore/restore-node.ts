@@ -2,12 +2,13 @@ import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 
-import { BackupError } from '@seaworthy/client/backup';
+import { BackupError, isArchive, isInS3, ObjectStoreError } from '@seaworthy/client/backup';
 import { systemClock, systemRandom } from '@seaworthy/core';
 import { floorAt } from '@seaworthy/replica/internal';
 import { openStorage, StorageError, type Storage } from '@seaworthy/storage-fs';
 import { NodeFileSystem } from '@seaworthy/storage-fs/internal';
 
+import { UnreadableEntryError } from '../../machine/entries/level.ts';
 import { AHEAD_OF_CLOCK } from '../../machine/entries/succession.ts';
 import { SnapshotError } from '../../machine/snapshot/snapshot-records.ts';
 import { EXIT, exitCodeOf } from '../exit-codes.ts';
@@ -15,6 +16,7 @@ import { clockAheadWarning } from './clock-check.ts';
 import { isBoltFile } from './etcd/bolt-meta.ts';
 import { EtcdSnapshotError } from './etcd/etcd-snapshot-error.ts';
 import { loadEtcdSnapshot } from './etcd/load-etcd-snapshot.ts';
+import { loadArchive } from './load-archive.ts';
 import { loadBackup } from './load-backup.ts';
 import type { Source, SourceOptions } from './source.ts';
 import { explainUnreadable } from './unreadable-file.ts';
@@ -65,26 +67,35 @@ export async function restoreNode(
   };
 }
 
-/** Reads and checks a Seaworthy backup or an etcd snapshot. The file's content determines which of the two it is. */
+/** Reads and checks an archive, a Seaworthy backup or an etcd snapshot. The content determines which of them it is. */
 export async function loadSource(options: SourceOptions): Promise<Source> {
+  const source = await load(options);
+  if (source.highestNumber + options.skip > MAX_FLOOR)
+    throw new RestoreMistake(`revisions cannot continue above ${MAX_FLOOR}; use a smaller --skip-revisions`);
+  const now = systemClock.wallNow();
+  if (floorAt(now, source.highestNumber + options.skip) > MAX_FLOOR)
+    throw new RestoreMistake(
+      `revisions cannot continue above ${MAX_FLOOR}; correct the clock of this machine`,
+    );
+  const warning = clockAheadWarning(now, source.writtenAt);
+  return warning === null ? source : { ...source, warnings: [...source.warnings, warning] };
+}
+
+async function load(options: SourceOptions): Promise<Source> {
+  if (await isArchive(options.file).catch(explainUnreadable))
+    return await loadArchive(options).catch(explainUnreadable);
+  if (options.point !== undefined)
+    throw new RestoreMistake(
+      `--to needs an archive of \`seaworthy backup --continuous\`, and ${options.file} is none`,
+    );
+  if (isInS3(options.file)) return await loadBackup(options);
   const file = await open(options.file, 'r').catch(explainUnreadable);
   try {
     if (!(await file.stat()).isFile())
       throw new RestoreMistake(
-        `${options.file} is a directory, pipe or device; expected a backup, etcd's snapshot, or its member/snap/db`,
+        `${options.file} is a directory, pipe or device; expected a backup, an archive, etcd's snapshot, or its member/snap/db`,
       );
-    const source = await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
-    if (source.highestNumber + options.skip > MAX_FLOOR)
-      throw new RestoreMistake(
-        `revisions cannot continue above ${MAX_FLOOR}; use a smaller --skip-revisions`,
-      );
-    const now = systemClock.wallNow();
-    if (floorAt(now, source.highestNumber + options.skip) > MAX_FLOOR)
-      throw new RestoreMistake(
-        `revisions cannot continue above ${MAX_FLOOR}; correct the clock of this machine`,
-      );
-    const warning = clockAheadWarning(now, source.writtenAt);
-    return warning === null ? source : { ...source, warnings: [...source.warnings, warning] };
+    return await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
   } finally {
     await file.close();
   }
@@ -93,6 +104,8 @@ export async function loadSource(options: SourceOptions): Promise<Source> {
 /** The exit code for an error of a restore; null if the error is a bug. */
 export function restoreExitCode(error: unknown): number | null {
   if (error instanceof RestoreMistake) return EXIT.configuration;
+  if (error instanceof ObjectStoreError) return error.retryable ? EXIT.address : EXIT.configuration;
+  if (error instanceof UnreadableEntryError) return EXIT.data;
   if (error instanceof BackupError || error instanceof SnapshotError || error instanceof EtcdSnapshotError)
     return EXIT.data;
   const isOfFiles = error instanceof StorageError || (error instanceof Error && 'syscall' in error);

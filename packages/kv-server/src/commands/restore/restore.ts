@@ -6,6 +6,7 @@ import { formatAddress } from '@seaworthy/replica/internal';
 import type { Command } from 'commander';
 
 import { members } from '../../config/option-types.ts';
+import { parsePoint } from '../archive/point.ts';
 import { newCommand, parse } from '../command-line.ts';
 import { EXIT } from '../exit-codes.ts';
 import { commandToStart, flagsToGrow } from '../recover/commands.ts';
@@ -20,6 +21,7 @@ import type { Source, SourceOptions } from './source.ts';
 import { explainUnreadable } from './unreadable-file.ts';
 
 interface Flags {
+  readonly to?: string;
   readonly nodeId?: string;
   readonly dataDir?: string;
   readonly cluster?: string;
@@ -35,12 +37,16 @@ interface Flags {
 function restoreCommand(): Command {
   return newCommand(
     'restore',
-    `Makes a new cluster from a backup, or from a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
-Start that node with a --cluster list of all nodes, then add the others with --join. Revisions continue far above the old
+    `Makes a new cluster from a backup, an archive, or a snapshot of etcd 3.4 to 3.6, by writing the data directory of its first node.
+A backup or an archive may be at s3://bucket/name. Start that node with a --cluster list of all nodes, then add the others with --join. Revisions continue far above the old
 ones, at a number that follows from the time of day, so the clock of this machine must be right. After a backup, clients
 must read their keys again; after etcd's snapshot, their watches and leases continue.`,
   )
     .argument('<FILE>')
+    .option(
+      '--to <point>',
+      'Time, such as 2027-03-01T09:41:00Z, or revision to which an archive is restored (default: its end)',
+    )
     .option('--node-id <id>', 'Name of the first node; required unless --verify is given')
     .option('--data-dir <path>', 'New data directory of the first node (default: ./data/<node-id>)')
     .option(
@@ -113,9 +119,12 @@ async function readArguments(file: string, flags: Flags): Promise<RestoreOptions
   const skip = Number(flags.skipRevisions);
   if (!Number.isSafeInteger(skip) || skip < 0 || skip > 2 ** 50)
     throw new RestoreMistake(`expected --skip-revisions to be a whole number, got ${flags.skipRevisions}`);
+  const point = flags.to === undefined ? undefined : parsePoint('--to', flags.to);
+  if (typeof point === 'object' && 'mistake' in point) throw new RestoreMistake(point.mistake);
   const { keyFile } = flags;
   const settings = {
     file,
+    point,
     skip,
     keepsAccess: flags.dropAccess !== true,
     skipsHashCheck: flags.skipHashCheck === true,

@@ -1,10 +1,13 @@
 import type { Storage } from '@seaworthy/storage-fs';
 
+import type { Point } from '../archive/point.ts';
 import type { FirstNode, Successor } from './write-successor.ts';
 
 export interface SourceOptions {
-  /** A backup, or a snapshot of etcd. */
+  /** A backup or an archive, which may be in S3, or a snapshot of etcd. */
   readonly file: string;
+  /** The point of an archive to restore. Default: its end. */
+  readonly point?: Point | undefined;
   /** The secret of an encrypted backup. */
   readonly key: Uint8Array | null;
   /** The minimum gap between the file's revision and new revisions. */

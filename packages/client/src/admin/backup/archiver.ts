@@ -1,0 +1,277 @@
+/*
+ * The archiver follows a cluster's log into an archive (`backup/archive/archive.ts`). It works in rounds: it reads the
+ * entries after the archive's last segment from any server, and stores them as the next segment. Bases and the deletion
+ * of old objects run beside the rounds, so that they delay no entry.
+ *
+ * The archive is its only state. After a crash, or when another archiver has written a segment first, it goes on from
+ * whatever the last segment is. It holds at most one segment in memory, and reads no more until that is stored.
+ */
+import { createHash } from 'node:crypto';
+
+import type { Archive } from '../../backup/archive/archive.ts';
+import { expire } from '../../backup/archive/expire.ts';
+import type { Line } from '../../backup/archive/line.ts';
+import type { SegmentHeader } from '../../backup/archive/segment.ts';
+import { BackupError } from '../../backup/backup-error.ts';
+import { isSeaworthyError } from '../../errors.ts';
+import type { ClientClock } from '../../system/ports.ts';
+import { sleepUnlessAborted } from '../../system/timeouts.ts';
+import type { JsonApi } from '../http/json-api.ts';
+import { BackgroundTask } from './background-task.ts';
+import { BaseKeeper } from './base-keeper.ts';
+import { LogCalls, type LogPage, type LogRequest } from './log-calls.ts';
+import { firstOfClock, firstOfLog, NextSegment } from './next-segment.ts';
+
+const ROUND_MS = 1_000;
+const SEGMENT_BYTES = 8 * 1_048_576;
+const MAX_EXPIRY_INTERVAL_MS = 3_600_000;
+/** If another archiver is further ahead than this many segments, a listing finds the last one sooner. */
+const MAX_PROBES = 8;
+
+export type ArchiverEvent =
+  /** The archive can be restored up to this revision. Reported at the start, and after a failure or a gap. */
+  | { readonly type: 'current'; readonly line: string; readonly cluster: string; readonly revision: number }
+  | { readonly type: 'base'; readonly line: string; readonly revision: number }
+  | { readonly type: 'line'; readonly line: string; readonly cluster: string; readonly wentBack: boolean }
+  | { readonly type: 'gap'; readonly line: string; readonly after: number; readonly before: number }
+  | { readonly type: 'clock'; readonly from: number; readonly to: number }
+  | { readonly type: 'damage'; readonly damage: string }
+  | { readonly type: 'failure'; readonly error: unknown };
+
+export interface ArchiverOptions {
+  readonly api: JsonApi;
+  readonly archive: Archive;
+  readonly retainMs: number;
+  readonly clock: ClientClock;
+  readonly wallNow: () => number;
+  /** Ends all requests to the cluster. */
+  readonly signal: AbortSignal;
+  readonly onEvent: (event: ArchiverEvent) => void;
+}
+
+interface Position {
+  readonly line: Line;
+  readonly bases: BaseKeeper;
+  next: NextSegment;
+}
+
+export class Archiver {
+  readonly #options: ArchiverOptions;
+  readonly #log: LogCalls;
+  readonly #id: string;
+  readonly #base: BackgroundTask;
+  readonly #expiry: BackgroundTask;
+  #position: Position | null = null;
+  /** The number of the newest line that the cluster's log no longer continues. */
+  #abandonedLine = 0;
+  #hasStarted = false;
+  #isCurrent = false;
+  /** The monotonic time before which every acknowledged write can be restored. */
+  #completeAt: number | null = null;
+
+  constructor(options: ArchiverOptions) {
+    const { api, archive, clock, signal, retainMs } = options;
+    this.#options = options;
+    this.#log = new LogCalls(api, signal);
+    this.#id = createHash('sha256').update(archive.location).digest('hex').slice(0, 16);
+    const onFailure = (error: unknown): void => this.#fail(error);
+    this.#base = new BackgroundTask(clock, 0, onFailure);
+    this.#expiry = new BackgroundTask(clock, Math.min(retainMs / 4, MAX_EXPIRY_INTERVAL_MS), onFailure);
+  }
+
+  /**
+   * Makes rounds until `stop` is aborted, and then one more. Rejects if the first contact with the cluster or the archive
+   * shows a mistake, such as a wrong key. Later failures are reported, and the work goes on.
+   */
+  async run(stop: AbortSignal): Promise<void> {
+    const { clock } = this.#options;
+    for (let isLast = false; !isLast;) {
+      isLast = stop.aborted;
+      const beganAt = clock.monotonicNow();
+      try {
+        await this.round();
+      } catch (error) {
+        const mayPass = isSeaworthyError(error) && error.retryable;
+        if (isLast || (!this.#hasStarted && !mayPass)) throw error;
+        this.#fail(error);
+      }
+      await sleepUnlessAborted(clock, Math.max(0, beganAt + ROUND_MS - clock.monotonicNow()), stop);
+    }
+  }
+
+  /** Stores what the cluster has committed, and starts a base or an expiry if one is due. */
+  async round(): Promise<void> {
+    const { clock, signal } = this.#options;
+    for (;;) {
+      signal.throwIfAborted();
+      const position = (this.#position ??= await this.#findPosition());
+      if (position === null) continue;
+      if (position.next.bytes >= SEGMENT_BYTES && !(await this.#store(position))) return;
+      const askedAt = clock.monotonicNow();
+      const page = await this.#log.read(this.#requestFor(position.next, askedAt));
+      const outcome = await this.#take(position, page);
+      if (outcome === 'overtaken') return;
+      if (outcome === 'taken') this.#startTasks(position, page.now);
+      if (outcome === 'left' || position.next.last < page.applied) continue;
+      if (position.next.isIdle || (await this.#store(position))) this.#noteComplete(position, askedAt);
+      return;
+    }
+  }
+
+  /** Resolves when no base and no expiry is in progress. */
+  async settled(): Promise<void> {
+    await Promise.all([this.#base.settled(), this.#expiry.settled()]);
+  }
+
+  close(): void {
+    this.#log.close();
+  }
+
+  #requestFor(next: NextSegment, now: number): LogRequest {
+    const behind = this.#completeAt === null ? {} : { behindMs: Math.round(now - this.#completeAt) };
+    return { after: next.last, archive: this.#id, stored: next.head.last, ...behind };
+  }
+
+  /** Adds a page to the next segment. The result is `left` if the page is not from the log of this line. */
+  async #take(position: Position, page: LogPage): Promise<'taken' | 'overtaken' | 'left'> {
+    const { entries } = page;
+    if (!position.next.isContinuedBy(page)) {
+      // These entries were committed, and they are the last that is known of this line.
+      if (!position.next.isIdle && !(await this.#store(position))) return 'overtaken';
+      if (page.identity === position.next.head.identity) this.#abandonedLine = position.line.number;
+      this.#position = null;
+      return 'left';
+    }
+    if (page.isCompacted) return (await this.#recordGap(position, page)) ? 'taken' : 'overtaken';
+    const firstSecond = entries?.isExact === true ? entries.times[0]?.second : undefined;
+    if (!(await this.#checkClock(position, firstSecond ?? Infinity))) return 'overtaken';
+    if (entries !== null) position.next.addEntries(entries);
+    if (position.next.last < page.applied) return 'taken';
+    if (!(await this.#checkClock(position, page.now))) return 'overtaken';
+    position.next.addEnd(page);
+    return 'taken';
+  }
+
+  /** Begins a new run if the leader's clock has gone back to `second`. Returns false if another archiver was first. */
+  async #checkClock(position: Position, second: number): Promise<boolean> {
+    const { until } = position.next;
+    if (second >= until) return true;
+    if (!(await this.#store(position))) return false;
+    if (!(await this.#write(position, firstOfClock(position.next.head, second), []))) return false;
+    this.#options.onEvent({ type: 'clock', from: until, to: second });
+    return true;
+  }
+
+  async #recordGap(position: Position, page: LogPage): Promise<boolean> {
+    if (!(await this.#store(position))) return false;
+    const { head } = position.next;
+    if (!(await this.#write(position, firstOfLog(page, head.number + 1, head), []))) return false;
+    this.#isCurrent = false;
+    const line = position.line.location;
+    this.#options.onEvent({ type: 'gap', line, after: head.reached.revision, before: page.revision });
+    return true;
+  }
+
+  #store(position: Position): Promise<boolean> {
+    return this.#write(position, position.next.header, position.next.data);
+  }
+
+  /** Writes the next segment. If the archive has changed meanwhile, moves to its end instead, and returns false. */
+  async #write(position: Position, header: SegmentHeader, data: readonly Buffer[]): Promise<boolean> {
+    const { store, codec } = this.#options.archive;
+    const { line } = position;
+    // An archiver that was paused for days must not fill the place of a segment that has expired.
+    const isNext = await store.has(line.segmentName(header.number - 1));
+    if (isNext && (await store.create(line.segmentName(header.number), codec.encode(header, data)))) {
+      position.next = new NextSegment(header);
+      return true;
+    }
+    let last = header.number;
+    while (isNext && last < header.number + MAX_PROBES && (await store.has(line.segmentName(last + 1))))
+      last++;
+    const winner =
+      isNext && last < header.number + MAX_PROBES ? await line.segment(last, header.identity) : null;
+    if (winner !== null && 'header' in winner) position.next = new NextSegment(winner.header);
+    else this.#position = null;
+    return false;
+  }
+
+  /** Finds the end of the cluster's line, or starts a line. Returns null if another archiver was first. */
+  async #findPosition(): Promise<Position | null> {
+    const { archive, onEvent } = this.#options;
+    const lines = await archive.lines();
+    const page = await this.#log.read({});
+    let [free, wentBack] = [1, false];
+    for (const line of lines.toReversed()) {
+      const bases = await line.bases();
+      const last = await line.lastSegment(bases);
+      if (last >= 0) free = Math.max(free, line.number + 1);
+      const head = await line.headerUpTo(last, bases[0]?.segment ?? 0);
+      if (head?.identity !== page.identity) continue;
+      wentBack = line.number <= this.#abandonedLine;
+      if (wentBack) break;
+      if (head.number === last) return await this.#resume(line, head);
+      onEvent({
+        type: 'damage',
+        damage: `the last segment of ${line.location} is damaged, so a gap follows it`,
+      });
+      // The damaged segments may have had entries that were committed after the first request.
+      const later = await this.#log.read({});
+      return later.identity === page.identity
+        ? await this.#begin(line, firstOfLog(later, last + 1, head))
+        : null;
+    }
+    const start = { isSuccessor: page.isSuccessor && !wentBack, weight: 0 };
+    const position = await this.#begin(archive.line(free), firstOfLog(page, 0, start));
+    if (position !== null)
+      onEvent({ type: 'line', line: position.line.location, cluster: page.cluster, wentBack });
+    return position;
+  }
+
+  async #begin(line: Line, first: SegmentHeader): Promise<Position | null> {
+    const { store, codec } = this.#options.archive;
+    const isFirst = await store.create(line.segmentName(first.number), codec.encode(first, []));
+    return isFirst ? await this.#resume(line, first) : null;
+  }
+
+  async #resume(line: Line, head: SegmentHeader): Promise<Position> {
+    const { store } = this.#options.archive;
+    // Writing a segment again, unchanged, shows at once whether writing is allowed, and whether the condition is honoured.
+    const name = line.segmentName(head.number);
+    const bytes = this.#hasStarted ? null : await store.read(name);
+    if (bytes !== null && (await store.create(name, bytes)))
+      throw new BackupError(
+        'this object store ignores conditional writes (If-None-Match), without which archivers could overwrite segments',
+      );
+    this.#hasStarted = true;
+    this.#isCurrent = false;
+    return { line, bases: new BaseKeeper(line, this.#options), next: new NextSegment(head) };
+  }
+
+  #startTasks({ line, bases, next: { head } }: Position, now: number): void {
+    const { archive, retainMs, wallNow, signal, onEvent } = this.#options;
+    if (bases.isDue(head, now))
+      this.#base.start(async () => {
+        const base = await bases.take(head, now);
+        if (base !== null) onEvent({ type: 'base', line: line.location, revision: base.revision });
+      });
+    this.#expiry.start(async () => {
+      const cutoff = { second: now - retainMs / 1_000, ms: wallNow() - retainMs };
+      for (const damage of await expire(archive, cutoff, signal)) onEvent({ type: 'damage', damage });
+    });
+  }
+
+  #noteComplete({ line, bases, next: { head } }: Position, askedAt: number): void {
+    if (!bases.covers(head)) return;
+    this.#completeAt = askedAt;
+    if (this.#isCurrent) return;
+    this.#isCurrent = true;
+    const { cluster, reached } = head;
+    this.#options.onEvent({ type: 'current', line: line.location, cluster, revision: reached.revision });
+  }
+
+  #fail(error: unknown): void {
+    this.#isCurrent = false;
+    if (!this.#options.signal.aborted) this.#options.onEvent({ type: 'failure', error });
+  }
+}

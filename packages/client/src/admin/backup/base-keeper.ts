@@ -1,0 +1,84 @@
+import type { Archive } from '../../backup/archive/archive.ts';
+import type { Base, Line } from '../../backup/archive/line.ts';
+import type { SegmentHeader } from '../../backup/archive/segment.ts';
+import { SeaworthyError } from '../../errors.ts';
+import type { JsonApi } from '../http/json-api.ts';
+import { withConnection } from '../http/sticky-connection.ts';
+import { BackupCalls, type Begun } from './backup-calls.ts';
+import { LogCalls } from './log-calls.ts';
+import { uploadBackup } from './upload-backup.ts';
+
+/** A small store would otherwise get a new base every few entries. Replaying this much takes about a second. */
+const MIN_LOG_BYTES = 64 * 1_048_576;
+
+export interface BaseKeeperOptions {
+  readonly api: JsonApi;
+  readonly archive: Archive;
+  readonly retainMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** Takes the bases of one line when they are due. */
+export class BaseKeeper {
+  readonly #line: Line;
+  readonly #options: BaseKeeperOptions;
+  #newest: { readonly base: Base; readonly dueAtWeight: number } | null = null;
+
+  constructor(line: Line, options: BaseKeeperOptions) {
+    this.#line = line;
+    this.#options = options;
+  }
+
+  /** Whether a base is known from which the log can be replayed up to `head`. */
+  covers(head: SegmentHeader): boolean {
+    return this.#newest !== null && this.#newest.base.index >= head.run.since;
+  }
+
+  /** `now` is the leader's time in seconds. */
+  isDue(head: SegmentHeader, now: number): boolean {
+    if (this.#newest === null || !this.covers(head)) return true;
+    const { base, dueAtWeight } = this.#newest;
+    // Nothing can expire until there is a later base, however slowly the log grows.
+    const isOld = head.last > base.index && (now - base.second) * 1_000 >= this.#options.retainMs;
+    return isOld || head.weight >= dueAtWeight;
+  }
+
+  /** Takes a base and returns it, unless the archive turns out to have one that will do. */
+  async take(head: SegmentHeader, now: number): Promise<Base | null> {
+    await this.#findNewest();
+    if (!this.isDue(head, now)) return null;
+    const base = await this.#upload(head);
+    await this.#findNewest();
+    return base;
+  }
+
+  async #findNewest(): Promise<void> {
+    const base = (await this.#line.bases()).at(-1);
+    const object =
+      base === undefined ? null : await this.#options.archive.store.open(this.#line.baseName(base));
+    await object?.close();
+    this.#newest = null;
+    if (base === undefined || object === null) return;
+    const segment = await this.#line.segment(base.segment);
+    if ('damage' in segment) return;
+    this.#newest = { base, dueAtWeight: segment.header.weight + Math.max(object.size, MIN_LOG_BYTES) };
+  }
+
+  async #upload(head: SegmentHeader): Promise<Base | null> {
+    const { api, archive, signal } = this.#options;
+    let base: Base | null = null;
+    const prepare = async ({ identity, revision, source }: Begun): Promise<string> => {
+      const log = new LogCalls(api, signal);
+      const page = await log.read({}).finally(() => log.close());
+      if (identity !== head.identity || page.identity !== identity || revision < head.reached.revision)
+        throw new SeaworthyError('unavailable', 'another cluster answers at the endpoints now');
+      // The index of a backup is that of its last command, but the backup also includes Raft's own entries after that.
+      const index = Math.max(source.index ?? 0, head.last);
+      base = { segment: head.number, index, revision, second: page.now };
+      return this.#line.baseName(base);
+    };
+    const upload = { store: archive.store, key: archive.key, serializable: false, prepare };
+    await withConnection((connection) => uploadBackup(new BackupCalls(api, connection, signal), upload));
+    return base;
+  }
+}

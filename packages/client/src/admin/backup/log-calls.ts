@@ -1,0 +1,118 @@
+import { isSeaworthyError } from '../../errors.ts';
+import type { Endpoint } from '../../system/endpoint.ts';
+import type { JsonApi, JsonCallOptions } from '../http/json-api.ts';
+import type { JsonFields } from '../http/json-fields.ts';
+import { StickyConnection } from '../http/sticky-connection.ts';
+
+/** One entry may be as large as the largest request that a server can be told to accept, and base64 adds a third. */
+const MAX_PAGE_BYTES = 128 * 1_048_576;
+/** How long a server may take before the next one is asked. It grows if none is that fast. */
+const ATTEMPT_MS = 2_000;
+const PAGE_MS = 30_000;
+/** How often the servers are asked for entries that one of them lacks. A load balancer may pick the same one again. */
+const SEARCHES = 12;
+
+/** An answer of `POST /v1/archive/entries`, whose OpenAPI description explains the fields. */
+export interface LogPage {
+  readonly cluster: string;
+  readonly identity: string;
+  readonly isSuccessor: boolean;
+  readonly applied: number;
+  readonly revision: number;
+  readonly now: number;
+  readonly until: number;
+  readonly previous: string | null;
+  readonly isCompacted: boolean;
+  readonly entries: PageEntries | null;
+}
+
+export interface PageEntries {
+  readonly last: number;
+  readonly fingerprint: string;
+  readonly isHousekeeping: boolean;
+  readonly isExact: boolean;
+  readonly times: readonly { readonly count: number; readonly second: number }[];
+  readonly data: Buffer;
+}
+
+/** The index after which to read, and what the archiver reports about its archive. */
+export interface LogRequest {
+  readonly after?: number;
+  readonly archive?: string;
+  readonly stored?: number;
+  readonly behindMs?: number;
+}
+
+/** Reads a cluster's log from any of its servers. */
+export class LogCalls {
+  readonly #api: JsonApi;
+  readonly #connection = new StickyConnection();
+  readonly #options: JsonCallOptions;
+
+  constructor(api: JsonApi, signal: AbortSignal) {
+    this.#api = api;
+    this.#options = { signal, timeoutMs: PAGE_MS, attemptMs: ATTEMPT_MS, connection: this.#connection };
+  }
+
+  /** The page says that the entries are compacted only if no server was found that has them. */
+  async read(request: LogRequest): Promise<LogPage> {
+    const page = await this.#request(request, this.#options);
+    if (!page.isCompacted) return page;
+    const { endpoints } = this.#api;
+    const hurried = { ...this.#options, timeoutMs: ATTEMPT_MS };
+    const failed = new Set<Endpoint>();
+    for (let search = 0; search < Math.max(SEARCHES, endpoints.length); search++) {
+      const endpoint = endpoints[search % endpoints.length] as Endpoint;
+      if (failed.has(endpoint)) continue;
+      this.#connection.close();
+      try {
+        const other = await this.#request(request, hurried, [endpoint]);
+        if (!other.isCompacted) return other;
+      } catch (error) {
+        if (!isSeaworthyError(error) || !error.retryable) throw error;
+        failed.add(endpoint);
+      }
+    }
+    return page;
+  }
+
+  close(): void {
+    this.#connection.close();
+  }
+
+  async #request(
+    request: LogRequest,
+    options: JsonCallOptions,
+    endpoints?: readonly Endpoint[],
+  ): Promise<LogPage> {
+    const query = Object.entries(request).map(([name, value]) => `${name}=${String(value)}`);
+    const path = `archive/entries?${query.join('&')}`;
+    const call = { method: 'POST', path, isIdempotent: true, maxBytes: MAX_PAGE_BYTES } as const;
+    return pageIn((await this.#api.request(call, options, endpoints)).answer);
+  }
+}
+
+function pageIn(answer: JsonFields): LogPage {
+  const entries = answer.objectOrNull('entries', 'the entries');
+  return {
+    cluster: answer.text('cluster'),
+    identity: answer.text('identity'),
+    isSuccessor: answer.flag('isSuccessor'),
+    applied: answer.whole('applied'),
+    revision: answer.whole('revision'),
+    now: answer.whole('now'),
+    until: answer.whole('until'),
+    previous: answer.textOrNull('previous'),
+    isCompacted: answer.flag('isCompacted'),
+    entries: entries && {
+      last: entries.whole('last'),
+      fingerprint: entries.text('fingerprint'),
+      isHousekeeping: entries.flag('isHousekeeping'),
+      isExact: entries.flag('isExact'),
+      times: entries
+        .objects('times', 'a time')
+        .map((time) => ({ count: time.whole('count'), second: time.whole('second') })),
+      data: Buffer.from(entries.text('data'), 'base64'),
+    },
+  };
+}
