@@ -47,6 +47,7 @@ const EXAMPLES = [
   'backup verify monday.backup',
   'export users/ > users.jsonl',
   'import users.jsonl --skip-existing',
+  'import users.jsonl --replace users/',
   'bench --shape 90/10 --in-flight 1000',
   'completion bash > seaworthy.bash',
 ];

@@ -15,6 +15,17 @@ const METADATA = ['revision', 'createRevision', 'modRevision', 'version', 'previ
 const MEANINGFUL = /ttl|expir|encod|base64|charset|compress|^deleted?$/i;
 /** Fields that identify an export from etcd or Consul. These exports use base64 without saying so. */
 const FOREIGN = ['mod_revision', 'create_revision', 'flags'];
+/** What to do about incomplete or empty input, in a plain import and with `--replace`. */
+const ADVICE = {
+  part: {
+    write: 'To import only this part, add --partial',
+    replace: '--replace needs the whole input, because it deletes the keys that the input lacks',
+  },
+  empty: {
+    write: 'To accept that, add --partial',
+    replace: 'If the prefix should have no keys, give [] as the input',
+  },
+};
 
 /** The lease of a key in the cluster that it was exported from. */
 export interface ExportedLease {
@@ -33,6 +44,13 @@ export interface ImportItem {
 /** Reports something that the import leaves out; `topic` is the same for all lines with the same cause. */
 export type Warn = (topic: string, message: string) => void;
 
+interface ReadOptions {
+  /** Accepts input that is empty or incomplete. */
+  readonly partial?: boolean;
+  /** Set for `--replace`, which excludes `--partial`, so that no message advises that flag. */
+  readonly replaces?: boolean;
+}
+
 /**
  * The items of UTF-8 JSON: objects, arrays of objects, or pages of the HTTP API's listing. Throws a
  * {@link UsageError} with the line of the first mistake.
@@ -40,15 +58,15 @@ export type Warn = (topic: string, message: string) => void;
 export function* readItems(
   json: Buffer,
   warn: Warn = () => undefined,
-  { partial = false }: { readonly partial?: boolean } = {},
+  { partial = false, replaces = false }: ReadOptions = {},
 ): Generator<ImportItem> {
   const reader = new JsonReader(json, { exactNumbers: false });
-  const refusePart = (why: string, purpose = 'import only this part'): void => {
-    if (!partial) throw new UsageError(`${why}. To ${purpose}, add --partial`);
+  const refusePart = (why: string, advice = ADVICE.part): void => {
+    if (!partial) throw new UsageError(`${why}. ${replaces ? advice.replace : advice.write}`);
   };
   // A pipeline has the exit code of `import`, so nothing else would report that the command before it has failed.
   if (!reader.hasMore())
-    refusePart('the input is empty, so the command that wrote it found no key or failed', 'accept that');
+    refusePart('the input is empty, so the command that wrote it found no key or failed', ADVICE.empty);
   let last: unknown;
   const checkNextPage = (following?: unknown): void => {
     if (isPage(last) && typeof last['next'] === 'string' && !mayBePage(last['next'], following))

@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { Client } from '../../client.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { CallOptions } from '../../options.ts';
@@ -9,11 +9,11 @@ import { readAll, UsageError } from '../io.ts';
 import { inLine } from '../output/safe-text.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 import { exportKeys } from './export.ts';
-import { readItems, type ExportedLease, type ImportItem, type Warn } from './import-reader.ts';
+import { readItems, type ImportItem, type Warn } from './import-reader.ts';
+import { replaceKeys, withinPrefix } from './import-replace.ts';
+import { LeaseCopies } from './lease-copies.ts';
+import { writeConcurrently } from './write-concurrently.ts';
 
-/** The maximum number of concurrent writes. */
-const MAX_IN_FLIGHT = 512;
-const MAX_BYTES_IN_FLIGHT = 8 * 1_048_576;
 /**
  * The maximum number of keys that are remembered in order to detect repeated keys. A `Map` holds at most 2^24 entries.
  */
@@ -23,6 +23,8 @@ const MAX_WARNINGS = 20;
 interface ImportFlags {
   readonly skipExisting?: true;
   readonly partial?: true;
+  readonly replace?: string;
+  readonly yes?: true;
   readonly encoding?: string;
 }
 
@@ -49,6 +51,13 @@ export function addTransferCommands(program: Command, context: CommandContext): 
       '--partial',
       'accept empty input, an export that was cut off, or a listing that has further pages',
     )
+    .addOption(
+      new Option(
+        '--replace <prefix>',
+        'make the keys with this prefix equal to the input, deleting those that it lacks; only shows the changes unless you add --yes',
+      ).conflicts(['partial', 'skipExisting']),
+    )
+    .option('--yes', 'make the changes that --replace shows')
     .addOption(encodingOption())
     .addHelpText(
       'after',
@@ -63,11 +72,17 @@ async function importKeys(
   file: string | undefined,
   flags: ImportFlags,
 ): Promise<void> {
-  const skips = flags.skipExisting === true;
+  const { replace: prefix, partial = false, skipExisting: skips = false, yes = false } = flags;
+  if (yes && prefix === undefined)
+    throw new UsageError('--yes only confirms --replace; without --replace, import writes at once');
   // The input is parsed twice, because its bytes take much less memory than its items.
   const json = await readInput(context, file, flags.encoding);
-  const read = (warn?: Warn): Iterable<ImportItem> => readItems(json, warn, flags);
+  const read = (warn?: Warn): Iterable<ImportItem> =>
+    prefix === undefined
+      ? readItems(json, warn, { partial })
+      : withinPrefix(prefix, readItems(json, warn, { replaces: true }));
   for (const item of checkItems(context, read, skips)) await checkSize(context, item);
+  if (prefix !== undefined) return await replaceKeys(context, prefix, read(), yes);
   const { expired, ...counts } = await writeItems(context, read(), skips);
   const left = `${counts.skipped === 0 ? '' : `, ${counts.skipped} existed`}${expired === 0 ? '' : `, ${expired} expired meanwhile`}`;
   context.printer().result(`wrote ${counts.written} ${counts.written === 1 ? 'key' : 'keys'}${left}`, {
@@ -144,32 +159,16 @@ async function writeItems(
 ): Promise<Record<Fate, number>> {
   const counts = { written: 0, skipped: 0, expired: 0 };
   const leases = new LeaseCopies(context.client());
-  const pending = new Map<string, Promise<void>>();
-  let pendingBytes = 0;
-  let failure = null as { readonly line: number; readonly error: unknown } | null;
-  const finish = async (): Promise<void> => {
-    await Promise.all(pending.values());
-    pending.clear();
-    pendingBytes = 0;
-    if (failure === null) return;
+  const failure = await writeConcurrently(items, async (item) => {
+    const fate = await write(context.client(), item, leases, skips, callOptions(context));
+    counts[fate]++;
+  });
+  if (failure !== null) {
     context.stderr.write(
-      `stopped near line ${failure.line}; ${counts.written} keys are written. It is safe to run the whole import again\n`,
+      `stopped near line ${failure.item.line}; ${counts.written} keys are written. It is safe to run the whole import again\n`,
     );
     throw failure.error;
-  };
-  for (const item of items) {
-    const name = item.key.toString('latin1');
-    // Concurrent writes may be reordered, so a repeated key waits for the earlier write.
-    if (pending.has(name) || pending.size >= MAX_IN_FLIGHT || pendingBytes >= MAX_BYTES_IN_FLIGHT)
-      await finish();
-    pendingBytes += item.key.length + item.value.length;
-    const writing = write(context.client(), item, leases, skips, callOptions(context)).then(
-      (fate) => void counts[fate]++,
-      (error: unknown) => void (failure ??= { line: item.line, error }),
-    );
-    pending.set(name, writing);
   }
-  await finish();
   return counts;
 }
 
@@ -188,29 +187,5 @@ async function write(
   } catch (error) {
     if (isSeaworthyError(error) && error.code === 'lease_not_found') return 'expired';
     throw error;
-  }
-}
-
-/** Grants one new lease for each exported lease, when its first key is written. */
-class LeaseCopies {
-  readonly #client: Client;
-  readonly #ids = new Map<string, Promise<number>>();
-
-  constructor(client: Client) {
-    this.#client = client;
-  }
-
-  copyOf({ id, ttlMs }: ExportedLease, options: CallOptions): Promise<number> {
-    // The input may join exports of several clusters, whose leases have the same ids.
-    const name = `${id} ${ttlMs}`;
-    const copy = this.#ids.get(name) ?? this.#grant(ttlMs, options);
-    this.#ids.set(name, copy);
-    return copy;
-  }
-
-  async #grant(ttlMs: number, options: CallOptions): Promise<number> {
-    const [granted] = (await this.#client.transaction({ then: [{ grant: ttlMs }] }, options)).results;
-    if (granted?.did !== 'lease') throw new Error('a grant is answered with a lease');
-    return granted.lease;
   }
 }
