@@ -135,6 +135,7 @@ export {
 } from './runner/verdict/linearizability.ts';
 export type { NodeLog, RaftEvent } from './seaworthy/system/raft-log/node-log.ts';
 export { checkRun, type RunCheckInput } from './seaworthy/system/check-run.ts';
+export type { KeysCheck, KeysResults, KeysViolation } from './runner/verdict/keys-results.ts';
 export type { RunRequirements } from './runner/verdict/efficacy.ts';
 export type {
   Anomaly,

@@ -40,12 +40,9 @@ export async function analyze(run: string): Promise<void> {
 }
 
 export async function readCounts(run: string): Promise<RunCounts> {
-  const { verdict, operations, checks, faults, elections } = JSON.parse(
+  const { verdict, operations, linearizability, keys, faults, elections } = JSON.parse(
     await readFile(join(run, 'results.json'), 'utf8'),
-  ) as RunCounts & { readonly checks: { name: string; model?: string; counts: RunCounts['keys'] }[] };
-  const linearizability = checks.find(({ model }) => model !== undefined)?.counts;
-  const keys = checks.find(({ name }) => name === 'ordered keys')?.counts;
-  assert(linearizability !== undefined && keys !== undefined, 'the run lacks one of its checks');
+  ) as RunCounts;
   return {
     verdict,
     operations: { ok: operations.ok, fail: operations.fail, info: operations.info },

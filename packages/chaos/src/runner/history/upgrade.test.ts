@@ -153,4 +153,5 @@ it('the checks that had fields of their own in results.json are moved to `checks
   expect(upgradeResults(old)).toEqual(today);
   expect(upgradeResults({ ...old, checks: today.checks.slice(0, 1) })).toEqual(today);
   expect(upgradeResults(today)).toEqual(today);
+  expect(upgradeResults({ ...old, ...today })).toEqual(today);
 });

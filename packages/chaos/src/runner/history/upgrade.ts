@@ -208,19 +208,20 @@ export function upgradeRecord<Stored extends StoredRecord>(
 
 const verdictOnly = z.object({ verdict: z.string() }).optional();
 const storedResults = z.looseObject({
-  checks: z.array(z.unknown()).optional(),
+  checks: z.array(z.looseObject({ name: z.string() })).optional(),
   linearizability: verdictOnly,
   invariants: verdictOnly,
   keys: verdictOnly,
 });
 
 /**
- * Up to 0.6.0, three checks had fields of their own in `results.json`. This moves their verdicts to `checks`. Their
- * violations are not converted, because `analyze` finds them again.
+ * Up to 0.6.0, `results.json` had up to three checks only in fields of their own. This adds their verdicts to `checks`.
+ * Their violations are not converted, because `analyze` finds them again.
  */
 export function upgradeResults(stored: unknown): object {
   const { checks, linearizability, invariants, keys, ...rest } = storedResults.parse(stored);
-  const named = (name: string, check: object | undefined): object[] => (check ? [{ name, ...check }] : []);
+  const named = (name: string, check: object | undefined): object[] =>
+    check === undefined || checks?.some((each) => each.name === name) === true ? [] : [{ name, ...check }];
   return {
     ...rest,
     checks: [

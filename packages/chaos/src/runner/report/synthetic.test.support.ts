@@ -1,3 +1,4 @@
+import { checkFields } from '../verdict/check-fields.ts';
 import type { Counts, ExperimentRecord, LeaderTerm, Results } from '../verdict/results.ts';
 import type { FaultRecord, HistoryEvent, OperationEvent, Value } from '../history/event.ts';
 import type { FaultWindow } from './data.ts';
@@ -196,6 +197,27 @@ function judge(
     stale === undefined ? '' : operations.find(({ invoke }) => invoke.index === stale[0])!.invoke.key;
   const value = (index: number): string =>
     `${operations.find(({ invoke }) => invoke.index === index)?.invoke.value as string}`;
+  const checks: Results['checks'] = [
+    {
+      name: 'linearizable',
+      verdict,
+      model: 'kv',
+      counts: { operations: operations.length },
+      violations:
+        stale === undefined
+          ? []
+          : [
+              {
+                key,
+                sentence: `get ${key} returned ${value(stale[0]!)}, but put ${key} = ${value(stale[1]!)} had overwritten it and finished before the get began.`,
+                operations: stale,
+                minimal: true,
+              },
+            ],
+      milliseconds: 143,
+    },
+    { name: 'invariants', verdict: 'valid', violations: [] },
+  ];
   return {
     verdict,
     reasons:
@@ -207,27 +229,8 @@ function judge(
             `A read of ${key} returned a value that had been overwritten before the read began.`,
             'No invariant of Raft was seen broken in the nodes’ logs.',
           ],
-    checks: [
-      {
-        name: 'linearizable',
-        verdict,
-        model: 'kv',
-        counts: { operations: operations.length },
-        violations:
-          stale === undefined
-            ? []
-            : [
-                {
-                  key,
-                  sentence: `get ${key} returned ${value(stale[0]!)}, but put ${key} = ${value(stale[1]!)} had overwritten it and finished before the get began.`,
-                  operations: stale,
-                  minimal: true,
-                },
-              ],
-        milliseconds: 143,
-      },
-      { name: 'invariants', verdict: 'valid', violations: [] },
-    ],
+    checks,
+    ...checkFields(checks, [{ invariants: { verdict: 'valid', violations: [] } }]),
     operations: { ...total, byFunction },
     elections: reigns.length,
     terms: reigns.at(-1)!.term,

@@ -25,7 +25,7 @@
 // - `locate-violations.ts` dates a violation and names the faults that may have caused it, sorted by `harshness.ts`.
 // - `survival.ts` says how the system fared under each class of fault, and `timeline.ts` counts elections and
 //   recoveries. `rules/stricter-rules.ts` explains where Maelstrom would judge differently.
-// - `results.ts` defines `results.json`.
+// - `results.ts` defines `results.json`, and `check-fields.ts` fills the fields that describe a single check.
 // - `check-run.ts` is the entry point for a history that a program passes to `checkRun`.
 import { definedOf } from '../../util/defined-of.ts';
 import type { CheckerViolation } from '../checkers/checker.ts';
@@ -33,6 +33,7 @@ import { describeAssumption, type Assumption } from '../history/assumption.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, TRUNCATED, type Reason } from '../history/reason.ts';
 import { SERVICE_RULES } from './all-checks.ts';
+import { checkFields } from './check-fields.ts';
 import { describeViolation } from './describe-findings.ts';
 import { assumptionOfClocks, findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
@@ -174,6 +175,10 @@ export function concludeRun(findings: RunFindings): Results {
       exits: findCrashes(view, 'exit'),
       exposure: describeExposure(view, run, rules),
     }),
+    ...checkFields(
+      checks,
+      further.flatMap(({ details }) => details ?? []),
+    ),
     ...facts,
     recoveries: listRecoveries(view, endedEarly),
     clocks,

@@ -1,7 +1,7 @@
 // Checks the invariants that clients cannot see. The runner compares the final states of the nodes itself. It knows no
 // log format, so the system supplies a function that checks the nodes' logs, and the runner adopts its findings.
 import { INVARIANTS } from './all-checks.ts';
-import type { CheckReport, FinalState, InvariantViolation, LeaderTerm } from './results.ts';
+import type { CheckReport, FinalState, InvariantViolation, LeaderTerm, Results } from './results.ts';
 
 /** What the logs of all nodes show. */
 export interface LogFindings {
@@ -29,15 +29,19 @@ declare module '../environment/system.ts' {
 export const NO_LOG_FINDINGS: LogFindings = { hasEvents: false, violations: [], leaders: [], highestTerm: 0 };
 
 /** Without a violation or a logged event, the verdict is `unknown`. */
-export function judgeInvariants(logs: LogFindings, ending?: FinalState): CheckReport {
-  const found = [...logs.violations, ...(ending === undefined ? [] : checkStates(ending))];
+export function judgeInvariants(logs: LogFindings, ending?: FinalState): Results['invariants'] {
+  const violations = [...logs.violations, ...(ending === undefined ? [] : checkStates(ending))];
+  if (violations.length > 0) return { verdict: 'invalid', violations };
+  return { verdict: logs.hasEvents ? 'valid' : 'unknown', violations };
+}
+
+export function reportOnInvariants({ verdict, violations: found }: Results['invariants']): CheckReport {
   const violations = found.map(({ invariant, sentence, time }) => ({
     sentence: `violated invariant (${invariant}): ${sentence}`,
     ...(time !== undefined && { period: { from: time, to: time } }),
   }));
-  if (violations.length > 0) return { name: INVARIANTS, verdict: 'invalid', violations };
-  if (logs.hasEvents) return { name: INVARIANTS, verdict: 'valid', violations };
-  return { name: INVARIANTS, verdict: 'unknown', reason: 'no node logged any Raft events', violations };
+  if (verdict !== 'unknown') return { name: INVARIANTS, verdict, violations };
+  return { name: INVARIANTS, verdict, reason: 'no node logged any Raft events', violations };
 }
 
 /** Nodes that applied the same index have the same state (state machine safety, Raft figure 3). */

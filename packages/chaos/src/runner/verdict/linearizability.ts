@@ -5,7 +5,8 @@ import { kv, register } from '@seaworthy/porcupine';
 import type { Checker, CheckerResult } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable.ts';
 import { isCheckedApart, type HistoryEvent } from '../history/event.ts';
-import type { Anomaly, Verdict } from './results.ts';
+import { toLinearizability } from './check-fields.ts';
+import type { Results } from './results.ts';
 
 export type ModelName = 'kv' | 'register';
 
@@ -19,31 +20,12 @@ export function checkLinearizability(
   history: readonly HistoryEvent[],
   model: ModelName,
   options: LinearizabilityOptions = {},
-): {
-  readonly verdict: Verdict;
-  readonly model: string;
-  readonly operations: number;
-  readonly anomalies: readonly Anomaly[];
-  readonly reason?: string;
-  readonly milliseconds: number;
-} {
+): Results['linearizability'] {
   const start = performance.now();
   const check = checkerOfModel(model, Infinity).start(options);
   for (const event of history) if (!isCheckedApart(event)) check.observe(event);
-  const { verdict, violations, reason, counts } = check.finish() as CheckerResult;
-  return {
-    verdict,
-    model,
-    operations: counts?.['operations'] ?? 0,
-    anomalies: violations.map(({ key = '', sentence, operations = [], minimal = false }) => ({
-      key,
-      sentence,
-      operations,
-      minimal,
-    })),
-    ...(reason === undefined ? {} : { reason }),
-    milliseconds: performance.now() - start,
-  };
+  const result = check.finish() as CheckerResult;
+  return toLinearizability({ ...result, model, milliseconds: performance.now() - start });
 }
 
 export function checkerOfModel(model: ModelName, windowEvents?: number): Checker {

@@ -6,6 +6,7 @@ import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
 import type { Counts, LeaderTerm } from '../view/run-view.ts';
+import type { KeysResults } from './keys-results.ts';
 
 export type { Counts, FinalState, LeaderTerm };
 
@@ -133,6 +134,25 @@ export interface Results {
   /** The ids of the faults that the sentence of the first violation names. */
   readonly faultsBeforeViolation?: readonly string[];
   readonly memory?: MemoryUse;
+  /**
+   * The first of `checks` that has a model. If no check has a model, the model is `none`, the verdict is `valid`, and
+   * there are no operations.
+   */
+  readonly linearizability: {
+    readonly verdict: Verdict;
+    readonly model: string;
+    readonly operations: number;
+    readonly anomalies: readonly Anomaly[];
+    readonly reason?: string;
+    readonly milliseconds: number;
+  };
+  /**
+   * The details of the check `invariants`, which reads the nodes' logs and final states. Without a violation or a logged
+   * Raft event, the verdict is `unknown`. That does not affect the run's verdict if the system logs no such events.
+   */
+  readonly invariants: { readonly verdict: Verdict; readonly violations: readonly InvariantViolation[] };
+  /** The details of the check `ordered keys`: transactions, watches, leases and locks. Missing if the run had none. */
+  readonly keys?: KeysResults;
   readonly operations: Counts & { readonly byFunction: Readonly<Record<string, Counts>> };
   readonly elections: number;
   readonly terms: number;

@@ -3,12 +3,14 @@
 import type { HistoryEvent } from '../history/event.ts';
 import type { FinalState } from '../history/run-notes.ts';
 import type { RunView } from '../view/run-view.ts';
-import { judgeInvariants, NO_LOG_FINDINGS, type LogFindings } from './invariants.ts';
+import type { CheckDetails } from './check-fields.ts';
+import { judgeInvariants, NO_LOG_FINDINGS, reportOnInvariants, type LogFindings } from './invariants.ts';
 import type { CheckReport, Results } from './results.ts';
 import { countElections } from './timeline.ts';
 
 export type RunChecker = (run: { readonly history: Iterable<HistoryEvent>; readonly view: RunView }) => {
   readonly reports: readonly CheckReport[];
+  readonly details?: CheckDetails;
   /** Set by a checker that has seen the elections in the nodes' logs. */
   readonly fields?: Pick<Results, 'elections' | 'terms'>;
 };
@@ -28,9 +30,10 @@ export function invariantsChecker({
   ending,
 }: NodeFindings): RunChecker {
   return ({ view }) => {
-    const report = judgeInvariants(logs, ending);
+    const invariants = judgeInvariants(logs, ending);
     return {
-      reports: hasRaftLogs || report.verdict === 'invalid' ? [report] : [],
+      reports: hasRaftLogs || invariants.verdict === 'invalid' ? [reportOnInvariants(invariants)] : [],
+      details: { invariants },
       fields: countElections(logs, view.leaderTerms),
     };
   };

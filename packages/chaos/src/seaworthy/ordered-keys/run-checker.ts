@@ -1,8 +1,9 @@
 import { hasEffect } from '../../runner/history/fault-record.ts';
+import type { KeysResults } from '../../runner/verdict/keys-results.ts';
+import type { CheckReport } from '../../runner/verdict/results.ts';
 import type { RunChecker } from '../../runner/verdict/store-checkers.ts';
 import type { RunView } from '../../runner/view/run-view.ts';
 import { checkKeysIn } from './checker/check-keys.ts';
-import { reportOnKeys } from './checker/keys-results.ts';
 import type { Clocks } from './checker/leases.ts';
 
 /** Checks the operations on ordered keys of a run, if it has any. */
@@ -13,8 +14,23 @@ export const orderedKeysChecker: RunChecker = ({ history, view }) => {
   // By default, servers compact revisions older than five minutes.
   const mayHaveCompacted = view.last.time > 240e9;
   const keys = checkKeysIn(history, { clocks: clocksIn(view), mayHaveCompacted });
-  return { reports: keys === null ? [] : [reportOnKeys(keys)] };
+  return keys === null ? { reports: [] } : { reports: [reportOnKeys(keys)], details: { keys } };
 };
+
+function reportOnKeys(keys: KeysResults): CheckReport {
+  const { verdict, reason, operations, revisions } = keys;
+  const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
+    sentence: `wrong ${check}: ${sentence}.`,
+    operations: indices,
+  }));
+  return {
+    name: 'ordered keys',
+    verdict,
+    counts: { operations, revisions },
+    ...(reason === undefined ? {} : { reason }),
+    violations,
+  };
+}
 
 /** A fault is recorded only once its effect is observed, so it may have begun this much earlier. */
 const NOTICED_NS = 5e9;

@@ -71,6 +71,35 @@ function run(events: readonly HistoryEvent[], more: Partial<RunCheckInput> = {})
   });
 }
 
+describe('the fields for single checks', () => {
+  it('describe a valid run without logs or ordered keys', () => {
+    const results = run(good);
+    expect(results.linearizability).toEqual({
+      verdict: 'valid',
+      model: 'kv',
+      operations: results.checks[0]?.counts?.['operations'],
+      anomalies: [],
+      milliseconds: results.checks[0]?.milliseconds,
+    });
+    expect([results.verdict, results.invariants]).toEqual(['valid', { verdict: 'unknown', violations: [] }]);
+    expect(results).not.toHaveProperty('keys');
+  });
+
+  it('list the anomalies, and the nodes that violate an invariant', () => {
+    const stale = history(
+      [1, put(0, 'invoke', 'a')],
+      [2, put(0, 'ok', 'a')],
+      [3, get(0, 'invoke')],
+      [4, get(0, 'ok')],
+    );
+    const states = ['n1', 'n2'].map((node) => ({ node, member: node, applied: 1, hash: node }));
+    expect(run(stale, { ending: { states, missing: [] } })).toMatchObject({
+      linearizability: { verdict: 'invalid', operations: 2, anomalies: [{ key: 'k', minimal: true }] },
+      invariants: { verdict: 'invalid', violations: [{ invariant: 'equal state', nodes: ['n1', 'n2'] }] },
+    });
+  });
+});
+
 describe('checkRun', () => {
   it('judges a run valid if everything went well, and counts its operations', () => {
     const results = run(good);

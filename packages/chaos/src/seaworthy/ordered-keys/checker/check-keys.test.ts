@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest';
 
 import type { OperationEvent } from '../../../runner/history/event.ts';
 import type { Item, KeysAnswer, KeysRequest } from '../../../runner/history/keys.ts';
-import type { KeysResults } from './keys-results.ts';
+import type { KeysResults } from '../../../runner/verdict/keys-results.ts';
+import { checkRun } from '../../system/check-run.ts';
 import { checkKeys } from './check-keys.ts';
 import { useServer } from './one-server.test.support.ts';
 
@@ -18,6 +19,21 @@ async function judged(seed: number, spoil?: Spoil, operations = 500): Promise<Ke
   const history = await useServer({ seed, roles: ROLES, bulk, compaction: 0.02 }, operations, spoil);
   return checkKeys({ history, clocks: CLOCKS });
 }
+
+it("a run's results have the whole findings in `keys`", async () => {
+  const history = await useServer({ seed: 1, roles: ROLES, bulk: 0, compaction: 0.02 }, 200);
+  const { keys } = checkRun({
+    history,
+    logs: [],
+    clocks: [],
+    model: 'kv',
+    demands: { nemeses: [], minOperations: 0 },
+    hasRaftLogs: false,
+    troubles: [],
+  });
+  expect(keys).toEqual(checkKeys({ history, clocks: CLOCKS }));
+  expect(keys?.watches).toBeGreaterThan(0);
+});
 
 describe('the check of revisions', () => {
   it.each([1, 2, 3, 4])('finds no violation on a correct server, with seed %i', async (seed) => {

@@ -2,7 +2,7 @@
 // reports what each revision changed. The operations are replayed on a model and compared with that change log. The
 // checks of real-time order, watches, compaction, leases and locks all build on this replay.
 import type { HistoryEvent } from '../../../runner/history/event.ts';
-import type { KeysResults } from './keys-results.ts';
+import type { KeysResults } from '../../../runner/verdict/keys-results.ts';
 import { GUARDED, SCOPE } from '../prefixes.ts';
 import { changeLogOf } from './change-log.ts';
 import { checkCompaction } from './compaction.ts';

@@ -1,4 +1,4 @@
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 
 /**

@@ -1,6 +1,6 @@
 import type { PartResult } from '../../../runner/history/keys.ts';
 import type { KeysAction, KeysPlan } from '../../../runner/history/transaction.ts';
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ObservedRevisions } from './observed-revisions.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import type { Replayed } from './replay.ts';

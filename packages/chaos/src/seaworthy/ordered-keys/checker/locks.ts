@@ -1,5 +1,5 @@
 import type { Item } from '../../../runner/history/keys.ts';
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import { nameOf, type KeysOperation } from './operations.ts';
 import { LaterWrites, revisionsMade } from './order.ts';
 import type { Replayed } from './replay.ts';

@@ -1,4 +1,4 @@
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { findDifference, type Difference } from './compare-results.ts';
 import { firstWhere } from './first-where.ts';

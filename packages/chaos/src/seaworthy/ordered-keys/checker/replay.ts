@@ -1,6 +1,6 @@
 import type { Item } from '../../../runner/history/keys.ts';
 import type { KeysPlan } from '../../../runner/history/transaction.ts';
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, findDifference, type Difference } from './compare-results.ts';
 import { firstWhere } from './first-where.ts';

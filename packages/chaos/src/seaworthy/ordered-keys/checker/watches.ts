@@ -1,5 +1,5 @@
 import type { Item, WatchEvent } from '../../../runner/history/keys.ts';
-import type { KeysViolation } from './keys-results.ts';
+import type { KeysViolation } from '../../../runner/verdict/keys-results.ts';
 import type { ChangeLog } from './change-log.ts';
 import { areSame, describeChanges, describeItem, isSame } from './compare-results.ts';
 import type { WatchLog } from './operations.ts';

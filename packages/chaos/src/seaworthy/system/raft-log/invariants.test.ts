@@ -210,7 +210,7 @@ describe('checkInvariants, when nodes join and leave', () => {
     expect(judgeInvariants(findings, { states, missing: [] }).verdict).toBe('valid');
     const differs = { node: 'n4', member: 'n4', applied: 9, hash: 'c' };
     expect(judgeInvariants(findings, { states: [...states, differs], missing: [] }).violations).toMatchObject(
-      [{ sentence: expect.stringContaining('(equal state): n1 and n4 ') as string }],
+      [{ invariant: 'equal state', nodes: ['n1', 'n4'] }],
     );
   });
 });

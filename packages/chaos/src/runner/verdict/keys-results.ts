@@ -1,4 +1,4 @@
-import type { CheckReport } from '../../../runner/verdict/results.ts';
+// The field `keys` of `results.json`, which the check in `seaworthy/ordered-keys` fills.
 
 /** The check that failed, as named in the summary of a run. */
 export type KeysCheck = 'transactions' | 'watches' | 'leases' | 'locks';
@@ -23,19 +23,4 @@ export interface KeysResults {
   /** Revisions created by the end of a lease. */
   readonly leaseEnds: number;
   readonly violations: readonly KeysViolation[];
-}
-
-export function reportOnKeys(keys: KeysResults): CheckReport {
-  const { verdict, reason, operations, revisions } = keys;
-  const violations = keys.violations.map(({ check, sentence, operations: indices }) => ({
-    sentence: `wrong ${check}: ${sentence}.`,
-    operations: indices,
-  }));
-  return {
-    name: 'ordered keys',
-    verdict,
-    counts: { operations, revisions },
-    ...(reason === undefined ? {} : { reason }),
-    violations,
-  };
 }
