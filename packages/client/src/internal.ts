@@ -4,6 +4,8 @@
  * @internal
  * @packageDocumentation
  */
+export { Archiver, type ArchiverEvent } from './admin/backup/archiver.ts';
+export { verifyArchive } from './backup/archive/verify-archive.ts';
 export { Histogram } from './bench/histogram.ts';
 export { describeBytes } from './cli/output/printer.ts';
 export { inLine, printable, toJson } from './cli/output/safe-text.ts';

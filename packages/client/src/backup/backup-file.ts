@@ -5,9 +5,9 @@ import { BackupError } from './backup-error.ts';
 import { notABackup } from './not-a-backup.ts';
 import { checkKey, cipherKeyOf, headerIn, headerLine, isWeakKey } from './backup-header.ts';
 import type { BackupHeader, BackupKey } from './backup-types.ts';
-import { objectOf } from './store/directory-store.ts';
-import { openObject } from './store/locations.ts';
-import type { StoredObject } from './store/object-store.ts';
+import { objectOf } from './objects/directory-store.ts';
+import { openObject } from './objects/locations.ts';
+import type { StoredObject } from './objects/object-store.ts';
 
 /*
  * The backup file format: a line that names the format, a JSON header line with its own checksum, then frames. A frame is

@@ -6,8 +6,8 @@ import { dirname } from 'node:path';
 import { BackupError } from './backup-error.ts';
 import { readBackupHeader } from './backup-file.ts';
 import type { BackupHeader } from './backup-types.ts';
-import { openFile, syncDirectory } from './store/directory-store.ts';
-import { ObjectStoreError, piecesOf, type ObjectStore, type StoredObject } from './store/object-store.ts';
+import { openFile, syncDirectory } from './objects/directory-store.ts';
+import { ObjectStoreError, piecesOf, type ObjectStore, type StoredObject } from './objects/object-store.ts';
 
 /**
  * Returns the header of the backup at `path`, or null if there is no file or an empty one. Throws {@link BackupError}

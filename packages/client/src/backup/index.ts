@@ -30,5 +30,5 @@ export {
   type Stretch,
 } from './archive/outline.ts';
 export { encodeEntries, entriesOf, type ArchivedEntry, type SegmentHeader } from './archive/segment.ts';
-export { isInS3 } from './store/locations.ts';
-export { ObjectStoreError } from './store/object-store.ts';
+export { isInS3 } from './objects/locations.ts';
+export { ObjectStoreError } from './objects/object-store.ts';

@@ -1,7 +1,7 @@
 import { openBackup, type OpenBackup } from './backup-file.ts';
 import type { BackupKey } from './backup-types.ts';
 import { checkState } from './state-check.ts';
-import type { StoredObject } from './store/object-store.ts';
+import type { StoredObject } from './objects/object-store.ts';
 
 /** @internal A backup that can be restored. */
 export interface VerifiedBackup extends Omit<OpenBackup, 'chunks'> {

@@ -118,6 +118,11 @@ export class Archiver {
     }
   }
 
+  /** Whether the archive has a base from which its end can be restored. */
+  get hasBase(): boolean {
+    return this.#position?.bases.covers(this.#position.next.head) === true;
+  }
+
   /** Resolves when no base and no expiry is in progress. */
   async settled(): Promise<void> {
     await Promise.all([this.#base.settled(), this.#expiry.settled()]);

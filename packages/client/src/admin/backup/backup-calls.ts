@@ -31,8 +31,15 @@ export class BackupCalls {
   readonly #api: JsonApi;
   readonly #connection: StickyConnection;
   readonly #options: JsonCallOptions;
+  readonly #wallNow: () => number;
 
-  constructor(api: JsonApi, connection: StickyConnection, signal: AbortSignal | undefined) {
+  constructor(
+    api: JsonApi,
+    connection: StickyConnection,
+    signal: AbortSignal | undefined,
+    wallNow: () => number = Date.now,
+  ) {
+    this.#wallNow = wallNow;
     this.#api = api;
     this.#connection = connection;
     this.#options = { signal, timeoutMs: PIECE_MS };
@@ -52,7 +59,7 @@ export class BackupCalls {
     return {
       cluster: answer.text('cluster'),
       ...(identity === null ? {} : { identity }),
-      createdAt: Date.now(),
+      createdAt: this.#wallNow(),
       revision: answer.whole('revision'),
       keys: answer.whole('keys'),
       release: answer.text('release'),
@@ -85,7 +92,7 @@ export class BackupCalls {
     const answer = await this.#requestFromHolder(
       source,
       { method: 'GET', path: `backups/${source.id}/${number}` },
-      PIECE_MS,
+      this.#options,
     );
     return answer.flag('isLast') ? null : Buffer.from(answer.text('data'), 'base64');
   }
@@ -114,20 +121,24 @@ export class BackupCalls {
 
   /**
    * Ends the backup, which frees the memory that it uses on the server. A failure is ignored, because the server also
-   * drops the backup after a timeout.
+   * drops the backup after a timeout. It works after an abort too.
    */
   async end(source: Source): Promise<void> {
     if (!this.#api.knows(source.endpoint)) return;
     const call = { method: 'DELETE', path: `backups/${source.id}`, isIdempotent: true } as const;
-    await this.#requestFromHolder(source, call, PIECE_MS / 10).catch(() => undefined);
+    await this.#requestFromHolder(source, call, { timeoutMs: PIECE_MS / 10 }).catch(() => undefined);
   }
 
   /**
    * Sends the request on the open connection. If that reaches the wrong server, retries on new connections until one
    * reaches the server that holds the backup.
    */
-  async #requestFromHolder({ endpoint }: Source, call: JsonCall, timeoutMs: number): Promise<JsonFields> {
-    const options = { ...this.#options, timeoutMs, attemptMs: timeoutMs, connection: this.#connection };
+  async #requestFromHolder(
+    { endpoint }: Source,
+    call: JsonCall,
+    limits: JsonCallOptions,
+  ): Promise<JsonFields> {
+    const options = { ...limits, attemptMs: limits.timeoutMs ?? PIECE_MS, connection: this.#connection };
     const expected = [NOT_FOUND, MISDIRECTED];
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
       const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);

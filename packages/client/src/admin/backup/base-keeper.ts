@@ -15,6 +15,7 @@ export interface BaseKeeperOptions {
   readonly api: JsonApi;
   readonly archive: Archive;
   readonly retainMs: number;
+  readonly wallNow: () => number;
   readonly signal: AbortSignal;
 }
 
@@ -65,7 +66,7 @@ export class BaseKeeper {
   }
 
   async #upload(head: SegmentHeader): Promise<Base | null> {
-    const { api, archive, signal } = this.#options;
+    const { api, archive, signal, wallNow } = this.#options;
     let base: Base | null = null;
     const prepare = async ({ identity, revision, source }: Begun): Promise<string> => {
       const log = new LogCalls(api, signal);
@@ -78,7 +79,9 @@ export class BaseKeeper {
       return this.#line.baseName(base);
     };
     const upload = { store: archive.store, key: archive.key, serializable: false, prepare };
-    await withConnection((connection) => uploadBackup(new BackupCalls(api, connection, signal), upload));
+    await withConnection((connection) =>
+      uploadBackup(new BackupCalls(api, connection, signal, wallNow), upload),
+    );
     return base;
   }
 }

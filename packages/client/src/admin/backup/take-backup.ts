@@ -9,7 +9,7 @@ import {
   setAside,
 } from '../../backup/backup-target.ts';
 import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
-import { isInS3, splitLocation, withStore } from '../../backup/store/locations.ts';
+import { isInS3, splitLocation, withStore } from '../../backup/objects/locations.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
 import { ANY, optionsCheck } from '../../system/check-options.ts';

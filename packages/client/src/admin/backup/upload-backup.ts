@@ -1,6 +1,6 @@
 import { encodeBackup } from '../../backup/backup-file.ts';
 import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
-import type { ObjectStore } from '../../backup/store/object-store.ts';
+import type { ObjectStore } from '../../backup/objects/object-store.ts';
 import type { BackupCalls, Begun } from './backup-calls.ts';
 
 export interface Upload {

@@ -19,8 +19,8 @@ import { stat } from 'node:fs/promises';
 
 import { BackupError } from '../backup-error.ts';
 import type { BackupKey } from '../backup-types.ts';
-import { isInS3, openStore, splitLocation, withStore } from '../store/locations.ts';
-import type { ObjectStore } from '../store/object-store.ts';
+import { isInS3, openStore, splitLocation, withStore } from '../objects/locations.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
 import { Line } from './line.ts';
 import { SegmentCodec } from './segment.ts';
 

@@ -40,7 +40,7 @@ async function oldestToKeep(
   cutoff: Cutoff,
   damage: string[],
 ): Promise<Base | undefined> {
-  const recent = bases.findIndex(({ second }) => second > cutoff.second);
+  const recent = bases.findIndex(({ second }) => second >= cutoff.second);
   for (const base of bases.slice(1, recent < 0 ? undefined : recent).toReversed()) {
     const segment = await line.segment(base.segment);
     // Everything that remains will depend on this base, so it is read first.
@@ -56,5 +56,5 @@ async function oldestToKeep(
     else if (checked.isOld) return base;
   }
   // An earlier call may have deleted the bases before this one, but not all their segments.
-  return bases[0] !== undefined && bases[0].second <= cutoff.second ? bases[0] : undefined;
+  return bases[0] !== undefined && bases[0].second < cutoff.second ? bases[0] : undefined;
 }

@@ -1,7 +1,7 @@
 import { BackupError } from '../backup-error.ts';
 import { openBackup, type OpenBackup } from '../backup-file.ts';
 import type { BackupKey } from '../backup-types.ts';
-import type { ObjectStore } from '../store/object-store.ts';
+import type { ObjectStore } from '../objects/object-store.ts';
 import { UnreadableArchiveError, type Segment, type SegmentCodec, type SegmentHeader } from './segment.ts';
 
 const SEGMENT_DIGITS = 12;

@@ -50,13 +50,12 @@ export async function runArchiver(
     await archiver.run(stop.signal);
     // Without its first base, all that was stored would be of no use.
     await archiver.settled();
+    if (!archiver.hasBase) end.signal.throwIfAborted();
   } catch (error) {
     if (error instanceof BackupError || (error instanceof Error && 'syscall' in error))
       throw new UsageError(`${location}: ${error.message}`);
     if (!stop.signal.aborted) throw error;
-    context.stderr.write(
-      'stopped before the newest entries could be stored; the next start goes on from there\n',
-    );
+    context.stderr.write('stopped before the archive was up to date; the next start goes on from there\n');
     context.exit(EXIT.failed);
   } finally {
     cancelEnd?.();

@@ -1,7 +1,7 @@
 // The backups that `--every` and `--keep` put into one directory, or under one prefix in S3.
 import { backupIn, freeName, nameSameCluster } from '../../backup/backup-target.ts';
 import type { BackupHeader } from '../../backup/backup-types.ts';
-import { ObjectStoreError, type ObjectStore } from '../../backup/store/object-store.ts';
+import { ObjectStoreError, type ObjectStore } from '../../backup/objects/object-store.ts';
 
 const SUFFIX = '.seaworthy-backup';
 /**

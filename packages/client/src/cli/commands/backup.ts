@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { BackupOptions } from '../../admin/backup/take-backup.ts';
 import { BackupError, isArchive, verifyBackup, type BackupHeader } from '../../backup/index.ts';
-import { isInS3, withStore } from '../../backup/store/locations.ts';
+import { isInS3, withStore } from '../../backup/objects/locations.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import { suggestionFor } from '../../util/nearest.ts';
 import { untilInterrupted } from '../interruption.ts';
