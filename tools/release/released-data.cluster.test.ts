@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -50,10 +51,14 @@ describe.each(releasesWith('backups.json.br'))('the backups of %s', (release) =>
     const folder = await newFolder();
     const expected = await unpack<Contents>(fileOf(release, 'backups.json.br'), folder);
     const flags = kind === 'plain' ? [] : ['--key-file', join(folder, 'backup.key')];
-    await restore(join(folder, `${kind}.backup`), folder, 'restored', flags);
-    await withServers({ folder, members: ['restored'] }, async (servers) => {
-      await expectContents(servers, await servers.connect(expected.access?.admin), expected);
-    });
+    // Releases after 0.6.0 have an encrypted archive too.
+    const archives = kind === 'encrypted' && existsSync(join(folder, 'archive')) ? ['archive'] : [];
+    for (const [at, source] of [`${kind}.backup`, ...archives].entries()) {
+      await restore(join(folder, source), folder, `restored${at}`, flags);
+      await withServers({ folder, members: [`restored${at}`] }, async (servers) => {
+        await expectContents(servers, await servers.connect(expected.access?.admin), expected);
+      });
+    }
   });
 });
 

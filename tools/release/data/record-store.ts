@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 import type { Client } from '@seaworthy/client';
 
-import { untilIdentical, withServers } from './servers.ts';
+import { startArchiver, untilIdentical, withServers } from './servers.ts';
 import {
   openSession,
   readChanges,
@@ -17,7 +17,7 @@ import {
 const DAY_MS = 86_400_000;
 const BACKUP_KEY = 'the key of a test backup';
 
-/** Fills a store of three nodes in `folder`, and writes a plain and an encrypted backup of it to `backups`. */
+/** Fills a store of three nodes in `folder`, and writes a plain backup, an encrypted one and an archive of it to `backups`. */
 export function recordStore(folder: string, backups: string): Promise<StoreContents> {
   return withServers({ folder }, async (servers) => {
     const anonymous = await servers.connect();
@@ -27,6 +27,14 @@ export function recordStore(folder: string, backups: string): Promise<StoreConte
 
     // The first half of the writes ends up in a snapshot. The last writes of the second half exist only in the log.
     const early = await writeHalf(kv, 'early');
+    await mkdir(backups);
+    const keyFile = join(backups, 'backup.key');
+    await writeFile(keyFile, BACKUP_KEY);
+    const archiver = await startArchiver(servers, access.admin, [
+      join(backups, 'archive'),
+      '--key-file',
+      keyFile,
+    ]);
     const { revision: past } = await kv.put('shop/open', 'yes');
     const id = await openSession(servers, access);
     const session = { id, revision: await sendFirstWrite(servers, access, id) };
@@ -40,8 +48,7 @@ export function recordStore(folder: string, backups: string): Promise<StoreConte
       changes: await readChanges(kv, past, last),
     };
     const keys = await readKeys(kv);
-    await mkdir(backups);
-    await writeFile(join(backups, 'backup.key'), BACKUP_KEY);
+    assert.equal(await archiver.stop('SIGTERM'), 0, archiver.output);
     await kv.backup(join(backups, 'plain.backup'));
     await kv.backup(join(backups, 'encrypted.backup'), { key: BACKUP_KEY });
     await kv.close();

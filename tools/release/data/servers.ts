@@ -14,6 +14,7 @@ import { peerAddresses } from './peer-addresses.ts';
 const MEMBERS = ['n1', 'n2', 'n3'];
 
 const SERVER = fileURLToPath(new URL('../../../packages/kv-server/bin/seaworthy-server.js', import.meta.url));
+const CLIENT = fileURLToPath(new URL('../../../packages/client/bin/seaworthy.js', import.meta.url));
 const FIRST_PEER_PORT = 9800;
 /** With these limits, a few hundred writes leave a snapshot and several segments. */
 const FLAGS = [
@@ -95,6 +96,18 @@ export async function untilIdentical({ endpoints }: Servers): Promise<void> {
   await until('all servers to have the same state', () => Promise.all(endpoints.map(hashOf)), {
     accept: (hashes) => hashes.every((hash) => typeof hash === 'string' && hash === hashes[0]),
   });
+}
+
+/** Starts `seaworthy backup --continuous`, and waits until it has stored a base. */
+export async function startArchiver(
+  { endpoints }: Servers,
+  { user, password }: { readonly user: string; readonly password: string },
+  flags: readonly string[],
+): Promise<TestProcess> {
+  const args = [CLIENT, '--endpoints', endpoints.join(), '--user', user, 'backup', '--continuous', ...flags];
+  const archiver = new TestProcess(process.execPath, args, { env: { SEAWORTHY_PASSWORD: password } });
+  await archiver.until('the first base', ({ output }) => output.includes('up to date'));
+  return archiver;
 }
 
 /** Restores a backup into `folder/<member>`. */

@@ -33,8 +33,9 @@ async function turnAccessOn(world: ArchivedCluster, server: KvServer): Promise<v
 describe('the archiver', () => {
   it('writes no object while the cluster is idle, although the log grows', async () => {
     const world = await ArchivedCluster.create();
-    const server = await world.startOne('n1', { settings: { sessionTtlMs: 1_000 } });
-    await world.kv.put('k', '1');
+    const server = await world.startOne();
+    // While a lease exists, the leader writes its time every two seconds.
+    await world.kv.put('k', '1', { ttlMs: 600_000 });
     const archiver = await world.archiver();
     const [objects, last] = [await world.objects(), server.status()?.last ?? 0];
     await until('the leader to write its time', () => (server.status()?.applied ?? 0) > last);
@@ -192,7 +193,7 @@ describe('retention', () => {
     const archiver = await world.archiver({ retainMs: 2 * DAY_SECONDS * 1_000 });
     await passDays(world, archiver, 2);
     await writeFile(join(world.location, (await world.objects('bases')).at(-1) ?? ''), 'garbage');
-    await passDays(world, archiver, 2);
+    await passDays(world, archiver, 3);
     expect(await world.keysAt({ revision: 1 })).toEqual({ day: '1' });
     expect(archiver.events.map(({ type }) => type)).toContain('damage');
   });
