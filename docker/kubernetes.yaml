@@ -6,7 +6,7 @@
 #   kubectl apply -f docker/kubernetes.yaml
 #
 # To scale, change `replicas`; to upgrade, `image`. See docs/operating/kubernetes.md.
-# For TLS and backups, use the chart: docs/operating/kubernetes.md.
+# For TLS, backups and an archive, use the chart: docs/operating/kubernetes.md.
 #
 # Rendered from docker/chart by `npm run generate`.
 # A drain of machines waits until the last node that was moved is back.

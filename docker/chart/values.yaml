@@ -87,13 +87,33 @@ backup:
   resources:
     requests: { cpu: 100m, memory: 128Mi }
 
+# Stores every write in an object store, from which the cluster can be restored to any second.
+archive:
+  # Turns the archiver on, as s3://BUCKET/PREFIX.
+  target: ''
+  # How far back a restore can go, such as 36h or 30d. Default: 7d.
+  retain: ''
+  # A Secret whose keys are AWS variables, such as AWS_REGION, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_ENDPOINT_URL.
+  awsSecret: ''
+  # For the workload identity of a cloud, such as { eks.amazonaws.com/role-arn: … }. The account is NAME-archive.
+  serviceAccountAnnotations: {}
+  # A Secret with the key `key`, which encrypts the archive.
+  keySecret: ''
+  # A Secret with the key `token`, of a user with the role root. Default: the password of `auth`.
+  tokenSecret: ''
+  # Default: requests of 100m of a processor and 256Mi of memory.
+  resources: {}
+
 # What a new cluster starts from. A cluster that has data ignores it.
 restore:
   # A volume that every pod can mount, such as { persistentVolumeClaim: { claimName: backups } }.
   volume: {}
-  # A backup or a snapshot of etcd, as a path within that volume.
+  # A backup, an archive or a snapshot of etcd, as a path within that volume. A backup or an archive may also be
+  # s3://BUCKET/PATH, which needs no volume.
   file: ''
-  # A Secret with the key `key`, if the backup is encrypted.
+  # For s3://, a Secret with AWS variables, like archive.awsSecret.
+  awsSecret: ''
+  # A Secret with the key `key`, if the backup or the archive is encrypted.
   keySecret: ''
   # The leases of a snapshot of etcd cannot be renewed. Set it if locks may have changed hands since the snapshot.
   endLeases: false
@@ -131,7 +151,7 @@ spread:
   hosts: preferred
   zones: preferred
 
-# The affinity of the nodes, to which `spread.hosts` adds its term. The backup job takes its nodeAffinity.
+# The affinity of the nodes, to which `spread.hosts` adds its term. The backup job and the archiver take its nodeAffinity.
 affinity: {}
 
 podLabels: {}
@@ -140,7 +160,7 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ''
 
-# For the nodes and the backup job.
+# For the nodes, the backup job and the archiver.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001

@@ -13,7 +13,7 @@ const HEAD = `# A cluster of three nodes, with a volume each. First set \`image\
 #   kubectl apply -f docker/kubernetes.yaml
 #
 # To scale, change \`replicas\`; to upgrade, \`image\`. See docs/operating/kubernetes.md.
-# For TLS and backups, use the chart: docs/operating/kubernetes.md.
+# For TLS, backups and an archive, use the chart: docs/operating/kubernetes.md.
 #
 # Rendered from docker/chart by \`npm run generate\`.
 `;

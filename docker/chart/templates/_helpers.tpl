@@ -80,7 +80,7 @@ app.kubernetes.io/instance: {{ $root.Release.Name | quote }}
   valueFrom: { secretKeyRef: { name: {{ include "seaworthy.rootSecret" . }}, key: password } }
 {{- end -}}
 
-{{/* What the containers of the nodes and of the backup job share. */}}
+{{/* What the containers of the nodes, the backup job and the archiver share. */}}
 {{- define "seaworthy.container" -}}
 image: {{ include "seaworthy.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy | default (eq .Values.image.repository "seaworthy-server" | ternary "Never" "IfNotPresent") }}
@@ -107,6 +107,62 @@ nodeSelector: {{ toJson . }}
 {{- with .Values.tolerations }}
 tolerations: {{ toJson . }}
 {{- end }}
+{{- end -}}
+
+{{/* What the pods of the backup job and the archiver share. Both are clients of the cluster, and never call Kubernetes. */}}
+{{- define "seaworthy.clientPod" -}}
+{{ include "seaworthy.pod" . }}
+{{- with (.Values.affinity | default dict).nodeAffinity }}
+affinity: { nodeAffinity: {{ toJson . }} }
+{{- end }}
+automountServiceAccountToken: false
+{{- end -}}
+
+{{/* How such a client reaches the cluster and logs in. This and the next two take the root, and `backup` or `archive`. */}}
+{{- define "seaworthy.clientEnv" -}}
+{{- $root := first . -}}
+- name: SEAWORTHY_ENDPOINTS
+  value: {{ include "seaworthy.scheme" $root }}://{{ include "seaworthy.host" $root }}:{{ include "seaworthy.port" $root }}
+{{- if eq (include "seaworthy.scheme" $root) "https" }}
+- { name: SEAWORTHY_TLS_DIR, value: /tls }
+{{- end }}
+{{- if (last .).tokenSecret }}
+- name: SEAWORTHY_TOKEN
+  valueFrom: { secretKeyRef: { name: {{ quote (last .).tokenSecret }}, key: token } }
+{{- else if $root.Values.auth.enabled }}
+{{ include "seaworthy.rootLogin" $root }}
+{{- end }}
+{{- end -}}
+
+{{- define "seaworthy.clientMounts" -}}
+{{- if (first .).Values.tls.enabled }}
+- { name: tls, mountPath: /tls, readOnly: true }
+{{- end }}
+{{- if (last .).keySecret }}
+- { name: key, mountPath: /key, readOnly: true }
+{{- end }}
+{{- end -}}
+
+{{- define "seaworthy.clientVolumes" -}}
+{{- $root := first . -}}
+{{- if $root.Values.tls.enabled }}
+- name: tls
+  secret:
+    secretName: {{ include "seaworthy.tlsSecret" $root }}
+    defaultMode: 0440
+    {{- if not $root.Values.tls.requireClientCert }}
+    items: [{ key: ca.crt, path: ca.crt }]
+    {{- end }}
+{{- end }}
+{{- with (last .).keySecret }}
+- name: key
+  secret: { secretName: {{ quote . }}, defaultMode: 0440 }
+{{- end }}
+{{- end -}}
+
+{{/* A user's text as an argument or the value of a variable, where Kubernetes expands $(NAME), and reads $$ as $. */}}
+{{- define "seaworthy.literal" -}}
+{{ replace "$" "$$" . | toJson }}
 {{- end -}}
 
 {{/* A Secret with one random value, which later upgrades read back. It outlives the release, as the volumes do. */}}

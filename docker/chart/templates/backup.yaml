@@ -20,11 +20,7 @@ spec:
           # Not the label of the nodes: their Services would send clients here.
           labels: {{ merge (dict "app.kubernetes.io/name" $name) (.Values.commonLabels | default dict) | toJson }}
         spec:
-          {{- include "seaworthy.pod" . | nindent 10 }}
-          {{- with (.Values.affinity | default dict).nodeAffinity }}
-          affinity: { nodeAffinity: {{ toJson . }} }
-          {{- end }}
-          automountServiceAccountToken: false
+          {{- include "seaworthy.clientPod" . | nindent 10 }}
           restartPolicy: Never
           containers:
             - name: backup
@@ -36,42 +32,15 @@ spec:
                 - --key-file=/key/key
                 {{- end }}
               env:
-                - name: SEAWORTHY_ENDPOINTS
-                  value: {{ include "seaworthy.scheme" . }}://{{ include "seaworthy.host" . }}:{{ include "seaworthy.port" . }}
-                {{- if eq (include "seaworthy.scheme" .) "https" }}
-                - { name: SEAWORTHY_TLS_DIR, value: /tls }
-                {{- end }}
-                {{- if $backup.tokenSecret }}
-                - name: SEAWORTHY_TOKEN
-                  valueFrom: { secretKeyRef: { name: {{ quote $backup.tokenSecret }}, key: token } }
-                {{- else if .Values.auth.enabled }}
-                {{- include "seaworthy.rootLogin" . | nindent 16 }}
-                {{- end }}
+                {{- include "seaworthy.clientEnv" (list . $backup) | nindent 16 }}
               resources: {{ toJson $backup.resources }}
               volumeMounts:
                 - { name: backups, mountPath: /backups }
-                {{- if .Values.tls.enabled }}
-                - { name: tls, mountPath: /tls, readOnly: true }
-                {{- end }}
-                {{- if $backup.keySecret }}
-                - { name: key, mountPath: /key, readOnly: true }
-                {{- end }}
+                {{- include "seaworthy.clientMounts" (list . $backup) | trim | nindent 16 }}
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: {{ $backup.existingClaim | default $name | quote }} }
-            {{- if .Values.tls.enabled }}
-            - name: tls
-              secret:
-                secretName: {{ include "seaworthy.tlsSecret" . }}
-                defaultMode: 0440
-                {{- if not .Values.tls.requireClientCert }}
-                items: [{ key: ca.crt, path: ca.crt }]
-                {{- end }}
-            {{- end }}
-            {{- with $backup.keySecret }}
-            - name: key
-              secret: { secretName: {{ quote . }}, defaultMode: 0440 }
-            {{- end }}
+            {{- include "seaworthy.clientVolumes" (list . $backup) | trim | nindent 12 }}
 {{- if not $backup.existingClaim }}
 ---
 apiVersion: v1

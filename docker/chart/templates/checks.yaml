@@ -23,8 +23,19 @@
 {{- fail "this upgrade turns access control on, and would lock out the clients. Give them a password for root, and set auth.existingSecret to a Secret with it; or set auth.enabled=false,options.insecure=true if the network is trusted" -}}
 {{- end -}}
 {{- $restore := .Values.restore -}}
-{{- if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
-{{- fail "a restore requires both restore.volume and restore.file" -}}
+{{- if hasPrefix "s3://" $restore.file -}}
+{{- if $restore.volume -}}
+{{- fail "restore.file is in an object store, so leave out restore.volume" -}}
+{{- end -}}
+{{- else if $restore.awsSecret -}}
+{{- fail "restore.awsSecret requires a restore.file that begins with s3://" -}}
+{{- else if and (or $restore.volume $restore.file $restore.keySecret) (not (and $restore.volume $restore.file)) -}}
+{{- fail "a restore requires both restore.volume and restore.file, or a restore.file that begins with s3://" -}}
+{{- end -}}
+{{- with (.Values.archive | default dict).target -}}
+{{- if not (regexMatch "^s3://[\\w.-]+(/|$)" .) -}}
+{{- fail "archive.target must have the form s3://BUCKET/PREFIX. A directory would be lost together with the archiver's pod" -}}
+{{- end -}}
 {{- end -}}
 {{- if lt (int .Values.terminationGracePeriodSeconds) (add 20 .Values.preStopSeconds) -}}
 {{- fail "terminationGracePeriodSeconds must be at least 20 more than preStopSeconds" -}}

@@ -21,6 +21,12 @@ spec:
         - podSelector:
             matchLabels: { {{ include "seaworthy.selector" . }}-backup }
     {{- end }}
+    {{- if (.Values.archive | default dict).target }}
+    - ports: [{ port: 7400 }]
+      from:
+        - podSelector:
+            matchLabels: { {{ include "seaworthy.selector" . }}-archive }
+    {{- end }}
     {{- /* A rule with an empty `from` would admit everything. */}}
     {{- with .Values.networkPolicy.clients }}
     - ports: [{ port: 7400 }]

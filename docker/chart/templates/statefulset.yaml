@@ -91,9 +91,8 @@ spec:
             - { name: SEAWORTHY_ROOT_PASSWORD_FILE, value: /root-password/password }
             {{- end }}
             {{- with .Values.restore.file }}
-            {{- /* Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
             - name: SEAWORTHY_RESTORE_FROM
-              value: {{ printf "/restore/%s" . | replace "$" "$$" | toJson }}
+              value: {{ include "seaworthy.literal" (ternary . (printf "/restore/%s" .) (hasPrefix "s3://" .)) }}
             {{- end }}
             {{- if and .Values.restore.file .Values.restore.endLeases }}
             - { name: SEAWORTHY_RESTORE_END_LEASES, value: 'true' }
@@ -110,6 +109,9 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
+          {{- with .Values.restore.awsSecret }}
+          envFrom: [{ secretRef: { name: {{ quote . }} } }]
+          {{- end }}
           ports:
             - { name: clients, containerPort: 7400 }
             - { name: peers, containerPort: 7500 }
@@ -149,7 +151,7 @@ spec:
             {{- if .Values.auth.enabled }}
             - { name: root-password, mountPath: /root-password, readOnly: true }
             {{- end }}
-            {{- if .Values.restore.file }}
+            {{- if .Values.restore.volume }}
             - { name: restore, mountPath: /restore, readOnly: true }
             {{- end }}
             {{- if .Values.restore.keySecret }}

@@ -1,10 +1,10 @@
 import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-import { StatefulSet } from 'kubernetes-models/apps/v1';
+import { Deployment, StatefulSet } from 'kubernetes-models/apps/v1';
 import { CronJob } from 'kubernetes-models/batch/v1';
 import { NetworkPolicy } from 'kubernetes-models/networking.k8s.io/v1';
-import { ConfigMap, PersistentVolumeClaim, Secret } from 'kubernetes-models/v1';
+import { ConfigMap, PersistentVolumeClaim, Secret, ServiceAccount } from 'kubernetes-models/v1';
 import { describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 
@@ -36,10 +36,13 @@ const variablesOf = ({ spec }) =>
 
 const CLIENT_CERTIFICATES = { enabled: true, existingSecret: 'mine', requireClientCert: true };
 
+const TARGET = 's3://bucket/prod';
+
 const EVERYTHING = {
   followReplicas: false,
   tls: { enabled: true, certManager: { issuerRef: { name: 'ca' } } },
   backup: { enabled: true, keySecret: 'key' },
+  archive: { target: TARGET, keySecret: 'key' },
   restore: {
     volume: { persistentVolumeClaim: { claimName: 'old' } },
     file: 'a.db',
@@ -72,11 +75,19 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
 
   it('renders valid objects with all features enabled', async () => {
     const objects = await render(EVERYTHING);
-    const kinds = { StatefulSet, CronJob, NetworkPolicy, ConfigMap, PersistentVolumeClaim, Secret };
+    const kinds = {
+      StatefulSet,
+      Deployment,
+      CronJob,
+      NetworkPolicy,
+      ConfigMap,
+      PersistentVolumeClaim,
+      Secret,
+    };
     for (const [kind, Model] of Object.entries(kinds)) new Model(objects[kind]).validate();
     const { template } = objects.StatefulSet.spec;
     const job = objects.CronJob.spec.jobTemplate;
-    for (const { spec } of [template, job.spec.template]) {
+    for (const { spec } of [template, job.spec.template, objects.Deployment.spec.template]) {
       const mounts = spec.containers[0].volumeMounts
         .map(({ name }) => name)
         .filter((name) => name !== 'data');
@@ -95,7 +106,95 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(template.metadata.labels).toMatchObject(objects.PodMonitor.spec.selector.matchLabels);
     expect(job.spec.template.metadata.labels).not.toMatchObject(objects.Service.spec.selector);
     // A rule without sources admits everything.
-    expect(objects.NetworkPolicy.spec.ingress.map(({ from }) => from.length)).toEqual([1, 1, 1]);
+    expect(objects.NetworkPolicy.spec.ingress.map(({ from }) => from.length)).toEqual([1, 1, 1, 1]);
+  });
+
+  it('runs an archiver only if it has a target', async () => {
+    const [without, { Deployment: archiver }] = await Promise.all([
+      render({}),
+      render({ archive: { target: TARGET } }),
+    ]);
+    expect(without.Deployment).toBeUndefined();
+    new Deployment(archiver).validate();
+    const [{ command, args, resources }] = archiver.spec.template.spec.containers;
+    expect([...command, ...args]).toEqual(['seaworthy', 'backup', TARGET, '--continuous']);
+    expect(resources).toEqual({ requests: { cpu: '100m', memory: '256Mi' } });
+  });
+
+  it.each([
+    [{}, {}, ['ENDPOINTS', 'USER', 'PASSWORD']],
+    [{ tls: EVERYTHING.tls }, { tokenSecret: 'token' }, ['ENDPOINTS', 'TLS_DIR', 'TOKEN']],
+    [{ auth: { enabled: false }, tls: CLIENT_CERTIFICATES }, {}, ['ENDPOINTS', 'TLS_DIR']],
+  ])('with %j and %j, connects the archiver like the backup job', async (values, login, names) => {
+    const { Deployment: archiver, CronJob: cron } = await render({
+      ...values,
+      backup: { enabled: true, ...login },
+      archive: { target: TARGET, ...login },
+    });
+    const job = cron.spec.jobTemplate;
+    expect(Object.keys(variablesOf(archiver))).toEqual(names.map((name) => `SEAWORTHY_${name}`));
+    expect(variablesOf(archiver)).toEqual(variablesOf(job));
+    expect(archiver.spec.template.spec.volumes ?? []).toEqual(job.spec.template.spec.volumes.slice(1));
+  });
+
+  it('gives the bucket and the key to the archiver, and not to the nodes', async () => {
+    const annotations = { 'eks.amazonaws.com/role-arn': 'arn:aws:iam::123456789012:role/archiver' };
+    const all = await renderAll({
+      archive: {
+        target: TARGET,
+        retain: '30d',
+        awsSecret: 'bucket-login',
+        keySecret: 'archive-key',
+        serviceAccountAnnotations: annotations,
+      },
+    });
+    const pod = all.find(({ kind }) => kind === 'Deployment').spec.template.spec;
+    expect(pod).toMatchObject({
+      automountServiceAccountToken: false,
+      containers: [
+        {
+          args: [TARGET, '--continuous', '--retain=30d', '--key-file=/key/key'],
+          envFrom: [{ secretRef: { name: 'bucket-login' } }],
+          volumeMounts: [{ name: 'key', mountPath: '/key' }],
+        },
+      ],
+      volumes: [{ name: 'key', secret: { secretName: 'archive-key' } }],
+    });
+    const account = all.find(
+      ({ kind, metadata }) => kind === 'ServiceAccount' && metadata.name === pod.serviceAccountName,
+    );
+    new ServiceAccount(account).validate();
+    expect(account.metadata.annotations).toEqual(annotations);
+    const others = all.filter(({ metadata }) => metadata.name !== 'shop-seaworthy-archive');
+    expect(JSON.stringify(others)).not.toMatch(/bucket-login|archive-key|role-arn|seaworthy-archive/);
+  });
+
+  it('admits the archiver to the client port, and sends it no clients', async () => {
+    const { Deployment: archiver, NetworkPolicy: policy, Service: service } = await render(EVERYTHING);
+    const { labels } = archiver.spec.template.metadata;
+    expect(labels).toEqual(archiver.spec.selector.matchLabels);
+    expect(labels).not.toMatchObject(service.spec.selector);
+    expect(policy.spec.ingress).toContainEqual({
+      ports: [{ port: 7400 }],
+      from: [{ podSelector: { matchLabels: labels } }],
+    });
+  });
+
+  it('restores from an object store without a volume', async () => {
+    const { StatefulSet: set } = await render({
+      restore: { file: TARGET, awsSecret: 'aws', keySecret: 'key' },
+    });
+    new StatefulSet(set).validate();
+    expect(variablesOf(set)).toMatchObject({
+      SEAWORTHY_RESTORE_FROM: TARGET,
+      SEAWORTHY_RESTORE_KEY_FILE: '/restore-key/key',
+    });
+    const { containers, volumes } = set.spec.template.spec;
+    expect(containers[0].envFrom).toEqual([{ secretRef: { name: 'aws' } }]);
+    expect(containers[0].volumeMounts.map(({ name }) => name)).toEqual([
+      'data',
+      ...volumes.map(({ name }) => name),
+    ]);
   });
 
   it.each([true, false])(
@@ -170,6 +269,8 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
       commonLabels: null,
       affinity: null,
       extraEnv: null,
+      archive: { ...EVERYTHING.archive, retain: null, serviceAccountAnnotations: null, resources: null },
+      restore: { ...EVERYTHING.restore, awsSecret: null },
       image: { digest: null },
       service: { port: null, ipFamilyPolicy: null },
     };
@@ -179,11 +280,13 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     ]);
     const fixed = (objects) => objects.filter(({ kind }) => kind !== 'Secret');
     expect(fixed(reused)).toEqual(fixed(usual));
+    expect((await render({ ...EVERYTHING, archive: null })).Deployment).toBeUndefined();
   });
 
   it('keeps user-supplied text unchanged', async () => {
     const text = 'a "b": {{ .Values }} $(POD_NAME) `c` \\ # d\n- e: \'';
-    const { StatefulSet: set } = await render({
+    const { StatefulSet: set, Deployment: archiver } = await render({
+      archive: { target: `${TARGET}/${text}`, awsSecret: '1e3' },
       restore: { volume: { nfs: { server: 'files', path: text } }, file: text },
       podAnnotations: { [text]: text },
       podLabels: { on: 'no' },
@@ -196,6 +299,10 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     expect(JSON.parse(metadata.annotations['seaworthy/options'])).toEqual({ 'audit-log': text });
     expect(spec.volumes[0].secret.secretName).toBe('1e3');
     expect(spec.volumes.at(-1).nfs.path).toBe(text);
+    expect(archiver.spec.template.spec.containers[0]).toMatchObject({
+      args: [`${TARGET}/${text.split('$').join('$$')}`, '--continuous'],
+      envFrom: [{ secretRef: { name: '1e3' } }],
+    });
   });
 
   it.each([
@@ -213,6 +320,12 @@ describe.skipIf(!hasHelm).concurrent('the Helm chart', () => {
     [{ auth: { enabled: false }, tls: { ...CLIENT_CERTIFICATES, optional: true } }, 'options.insecure=true'],
     [{ restore: { file: 'a.db' } }, 'restore.volume'],
     [{ restore: { volume: { emptyDir: {} }, file: '../data/a.db' } }, 'file'],
+    [{ restore: { volume: { emptyDir: {} }, file: TARGET } }, 'leave out restore.volume'],
+    [{ restore: { ...EVERYTHING.restore, awsSecret: 'aws' } }, 'restore.awsSecret'],
+    [{ archive: { target: '/data/archive' } }, 's3://BUCKET/PREFIX'],
+    [{ archive: { target: 's3:///prod' } }, 's3://BUCKET/PREFIX'],
+    [{ archive: { target: TARGET, retain: '7' } }, 'retain'],
+    [{ archive: { enabled: true } }, 'enabled'],
     [{ fullnameOverride: 'Shop' }, 'fullnameOverride'],
     [{ commonLabels: { 'app.kubernetes.io/name': 'other' } }, 'commonLabels'],
     [{ extraEnv: [{ name: 'SEAWORTHY_DATA_DIR', value: '/tmp' }] }, 'extraEnv'],
