@@ -79,3 +79,14 @@ groups:
         annotations:
           summary: The store uses {{ $value | humanizePercentage }} of its quota
           description: At 100 %, writes that add data are refused. Delete keys, give every member more memory, or raise --max-store-bytes.
+      - alert: SeaworthyArchiveBehind
+        # The smallest lag counts, because a node that is cut off misses the archiver's reports. A node forgets the
+        # archiver when it restarts, so the second line finds an archiver that no node has heard from since then.
+        expr: |
+          min by (job) (seaworthy_archive_lag_seconds) > 60
+            or (group by (job) (last_over_time(seaworthy_archive_lag_seconds[1d])) unless on (job) seaworthy_archive_lag_seconds)
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The archive is behind, so a restore would lack the latest writes
+          description: Check that the archiver runs, and that it reaches the cluster and the archive. Its log says what fails.

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -56,6 +56,17 @@ it.skipIf(!hasPrometheus())(
     execFileSync(process.execPath, [path('packages/kv-server/dist/cli.js'), 'certs', certs, 'node']);
     const flags = ['--tls-dir', join(certs, 'node'), '--tls-optional', '--max-store-bytes', '100000000'];
     const cluster = await startServers(directory, { nodes: 2, flags });
+    // The nodes export the archive's lag only after an archiver has reported.
+    const archive = join(directory, 'archive');
+    mkdirSync(archive);
+    const archiver = spawnProgram(process.execPath, [
+      path('packages/client/dist/cli.js'),
+      'backup',
+      archive,
+      '--continuous',
+      '--endpoints',
+      cluster.endpoints.join(','),
+    ]);
     const [port] = await freePorts(1);
     const prometheus = spawnProgram('prometheus', [
       `--config.file=${configure(directory, cluster.endpoints)}`,
@@ -93,7 +104,7 @@ it.skipIf(!hasPrometheus())(
       expect(new Set(health)).toEqual(new Set(['ok']));
     } finally {
       await kv.close();
-      await stop([prometheus]);
+      await stop([prometheus, archiver]);
       await cluster.stop();
       rmSync(directory, { recursive: true });
     }
