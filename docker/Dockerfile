@@ -33,8 +33,8 @@ LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.licenses="MIT" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
-# The volume belongs to an unprivileged user.
-RUN mkdir -p /data /opt/seaworthy && chown 10001:10001 /data
+# A new volume takes the owner of the directory on which it is mounted, so these belong to the unprivileged user.
+RUN mkdir -p /data /archive /opt/seaworthy && chown 10001:10001 /data /archive
 COPY --from=bundle /image/opt/ /opt/seaworthy/
 COPY --from=bundle /image/bin/ /usr/local/bin/
 # The server refuses to open these ports until its options protect them, or say --insecure.

@@ -64,6 +64,13 @@ services:
       SEAWORTHY_PASSWORD: ${SEAWORTHY_PASSWORD:-}
     volumes: ['client-tls:/tls:ro']
 
+  archiver:
+    environment:
+      SEAWORTHY_TLS_DIR: /tls
+    depends_on:
+      setup: { condition: service_completed_successfully }
+    volumes: ['client-tls:/tls:ro', 'secrets:/secrets:ro']
+
 volumes:
   authority:
   n1-tls:

@@ -3,7 +3,7 @@
 #   docker compose -f docker/docker-compose.yml up --build
 #
 # Clients connect to 127.0.0.1:7400 (n1), 7401 (n2) and 7402 (n3). BASE_IMAGE chooses another base than the official image of Node.js.
-# TLS, users, backups and restore: docs/operating/compose.md.
+# TLS, users, backups, the archive and restore: docs/operating/compose.md.
 
 x-build: &build
   context: ..
@@ -37,6 +37,16 @@ x-node: &node
   depends_on:
     secret: { condition: service_completed_successfully }
   networks: [peers, clients]
+
+# A variable without a value reaches a container only if it is set.
+x-aws: &aws
+  AWS_ACCESS_KEY_ID:
+  AWS_SECRET_ACCESS_KEY:
+  AWS_SESSION_TOKEN:
+  AWS_REGION:
+  AWS_ENDPOINT_URL:
+  AWS_ENDPOINT_URL_S3:
+  AWS_EC2_METADATA_DISABLED:
 
 services:
   # Generates the secret with which the nodes authenticate each other, once. It also builds the image for them: the
@@ -75,10 +85,45 @@ services:
     healthcheck: { disable: true }
     tmpfs: ['/tmp', '/data:mode=1777']
     environment:
-      SEAWORTHY_ENDPOINTS: n1:7400,n2:7400,n3:7400
+      SEAWORTHY_ENDPOINTS: &endpoints n1:7400,n2:7400,n3:7400
     networks: [clients]
 
-  # Fills the empty volume of n1 from a backup. Only its owner can read that file, so this runs as root.
+  # Stores every write in an archive. COMPOSE_PROFILES=archive turns it on. The archive is in the volume `archive`, in
+  # the directory ARCHIVE_DIR of this machine, or at ARCHIVE_URL, which is s3://BUCKET/PREFIX.
+  archiver:
+    <<: *image
+    profiles: [archive]
+    restart: unless-stopped
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        case $$ARCHIVE_URL in
+          '' | s3://*) ;;
+          *) echo 'ARCHIVE_URL must begin with s3://. For a directory, set ARCHIVE_DIR instead.' >&2; exit 2 ;;
+        esac
+        # Only the secure variant mounts this file.
+        if [ -z "$$SEAWORTHY_TOKEN" ] && [ -e /secrets/root-password ]; then
+          SEAWORTHY_PASSWORD=$$(cat /secrets/root-password)
+          export SEAWORTHY_USER=root SEAWORTHY_PASSWORD
+        fi
+        exec seaworthy backup "$${ARCHIVE_URL:-/archive}" --continuous \
+          $${ARCHIVE_RETAIN:+"--retain=$$ARCHIVE_RETAIN"} $${ARCHIVE_KEY_FILE:+--key-file=/key}
+    healthcheck: { disable: true }
+    tmpfs: ['/data:mode=1777']
+    environment:
+      <<: *aws
+      ARCHIVE_URL:
+      ARCHIVE_RETAIN:
+      ARCHIVE_KEY_FILE:
+      SEAWORTHY_ENDPOINTS: *endpoints
+      SEAWORTHY_TOKEN: ${ARCHIVE_TOKEN:-}
+    depends_on:
+      secret: { condition: service_completed_successfully }
+    networks: [clients]
+    volumes: ['${ARCHIVE_DIR:-archive}:/archive', &key '${ARCHIVE_KEY_FILE:-/dev/null}:/key:ro']
+
+  # Fills the empty volume of n1 from a backup or an archive. Only their owner can read those, so this runs as root.
   restore:
     <<: *image
     build: *build
@@ -92,9 +137,11 @@ services:
       - restore
     healthcheck: { disable: true }
     environment:
+      <<: *aws
       SEAWORTHY_CLUSTER: *cluster
-    network_mode: none
-    volumes: ['n1:/data']
+    # For an object store.
+    networks: [clients]
+    volumes: ['n1:/data', '${ARCHIVE_DIR:-archive}:/archive:ro', *key]
 
 networks:
   # Without a way out.
@@ -107,3 +154,4 @@ volumes:
   n2:
   n3:
   secrets:
+  archive:

@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
 # Starts the cluster of docker/docker-compose.yml as a user would, writes, takes a backup, kills each container in turn, and reads.
-# Then restores the backup into the secure variant. COMPOSE names another program than `docker compose` or `docker-compose`.
+# Then restores the backup into the secure variant, and goes back to a revision in that cluster's archive.
+# COMPOSE names another program than `docker compose` or `docker-compose`.
 # The image is built from `git archive HEAD`, where nothing is installed, generated or bundled; uncommitted changes are not in it.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export COMPOSE_PROJECT_NAME=seaworthy-check
+# The caller's own archive must not receive this cluster's data.
+unset COMPOSE_PROFILES "${!ARCHIVE_@}" "${!AWS_@}"
 work=$(mktemp -d)
 export COMPOSE_FILE=$work/clone/docker/docker-compose.yml
 if [ -z "${COMPOSE:-}" ]; then
@@ -66,6 +69,7 @@ echo 'access control was turned on'
 compose down -v -t 1
 COMPOSE_FILE+=:$work/clone/docker/docker-compose.secure.yml
 compose run --rm -T -v "$work:/backups:ro" restore /backups/backup
+export COMPOSE_PROFILES=archive
 compose up -d
 await_healthy
 password=$(compose exec -T n1 cat /secrets/root-password)
@@ -73,3 +77,26 @@ password=$(compose exec -T n1 cat /secrets/root-password)
 refusal=$(docker exec "$(compose ps -q n2)" seaworthy --json get greeting 2>&1 || true)
 grep -q 'unauthenticated\|permission_denied' <<<"$refusal"
 echo 'the backup was restored into the secure variant'
+
+# In the archiver's container, the command has the cluster's address and authority, and sees the archive.
+archiver=$(compose ps -q archiver)
+in_archiver() { docker exec -e SEAWORTHY_USER=root -e "SEAWORTHY_PASSWORD=$password" "$archiver" "$@"; }
+await_archived() {
+  for _ in $(seq 60); do
+    grep -q "$1" <<<"$(in_archiver seaworthy-server history /archive greeting 2>/dev/null)" && return
+    sleep 0.5
+  done
+  compose logs --tail 20 archiver
+  exit 1
+}
+await_archived hello
+revision=$(in_archiver seaworthy --json put greeting wanted | node -p 'JSON.parse(fs.readFileSync(0)).revision')
+in_archiver seaworthy put greeting mistake
+await_archived mistake
+compose kill
+compose down
+docker volume rm "$COMPOSE_PROJECT_NAME"_n{1,2,3}
+compose run --rm -T restore /archive --to "$revision"
+compose up -d
+[ "$(SEAWORTHY_PASSWORD=$password compose run --rm -T client --timeout 60s get greeting)" = wanted ]
+echo 'the archive was restored to the revision before a mistake'

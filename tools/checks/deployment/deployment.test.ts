@@ -1,8 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 
 const path = (name: string): string => fileURLToPath(new URL(`../../../${name}`, import.meta.url));
@@ -45,6 +47,47 @@ it('the nodes of the compose file share a secret, and check the host name of eve
       volumes: [`${name}:/data`, 'secrets:/secrets:ro'],
       depends_on: { secret: { condition: 'service_completed_successfully' } },
     });
+});
+
+describe('the archiver of the compose file', () => {
+  type Service = { entrypoint: string[]; environment: Record<string, string | null> };
+  const { services } = parse(readFileSync(path('docker/docker-compose.yml'), 'utf8'), { merge: true }) as {
+    services: Record<'archiver' | 'restore', Service>;
+  };
+
+  /** Runs the service's script with a `seaworthy` that prints its arguments. */
+  function start(env: Record<string, string>): { status: number | null; args: string[]; stderr: string } {
+    using directory = mkdtempDisposableSync(join(tmpdir(), 'seaworthy-compose-'));
+    writeFileSync(join(directory.path, 'seaworthy'), '#!/bin/sh\nprintf "%s\\n" "$@"\n', { mode: 0o755 });
+    // Compose reads $$ as $.
+    const flags = services.archiver.entrypoint.slice(1).map((word) => word.split('$$').join('$'));
+    const { status, stdout, stderr } = spawnSync('/bin/sh', flags, {
+      env: { ...env, PATH: directory.path },
+      encoding: 'utf8',
+    });
+    return { status, args: stdout.split('\n').slice(0, -1), stderr };
+  }
+
+  it('writes to its volume by default', () => {
+    expect(start({}).args).toEqual(['backup', '/archive', '--continuous']);
+  });
+
+  it('passes its settings on as text', () => {
+    const text = 'a "b" $(c) `d` * ;';
+    const { args } = start({ ARCHIVE_URL: `s3://b/${text}`, ARCHIVE_RETAIN: text, ARCHIVE_KEY_FILE: text });
+    expect(args).toEqual(['backup', `s3://b/${text}`, '--continuous', `--retain=${text}`, '--key-file=/key']);
+  });
+
+  it('refuses a directory that would be lost with its container', () => {
+    const { status, args, stderr } = start({ ARCHIVE_URL: '/data' });
+    expect([status, args]).toEqual([2, []]);
+    expect(stderr).toContain('ARCHIVE_DIR');
+  });
+
+  it.each(['archiver', 'restore'] as const)('gives %s no AWS variable that the user has not set', (name) => {
+    const aws = Object.entries(services[name].environment).filter(([key]) => key.startsWith('AWS_'));
+    expect(new Set(aws.map(([, value]) => value))).toEqual(new Set([null]));
+  });
 });
 
 it('the image and the chart have the version of the packages', () => {
