@@ -4,6 +4,7 @@ import { Command } from 'commander';
 
 import { runCli as runChaos } from '../../../packages/chaos/dist/cli/program.js';
 import { runCli as runClient } from '../../../packages/client/dist/cli/program.js';
+import { history } from '../../../packages/kv-server/dist/commands/archive/history.js';
 import { certs } from '../../../packages/kv-server/dist/commands/certs/certs.js';
 import { inspect } from '../../../packages/kv-server/dist/commands/inspect.js';
 import { recover } from '../../../packages/kv-server/dist/commands/recover/recover.js';
@@ -48,7 +49,7 @@ async function commanderEntries(run: () => Promise<number>): Promise<Entry[]> {
 
 async function serverEntries(): Promise<Entry[]> {
   const helps: Record<string, string> = { run: configurationHelp(), up: upHelp(), help: '' };
-  for (const [name, command] of Object.entries({ certs, inspect, recover, restore }))
+  for (const [name, command] of Object.entries({ certs, history, inspect, recover, restore }))
     await withMethod(
       process.stdout,
       'write',

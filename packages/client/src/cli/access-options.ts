@@ -35,7 +35,7 @@ export async function accessOf({ tlsDir, user }: AccessFlags, io: CliIo): Promis
   return token === undefined ? tls : { ...tls, token };
 }
 
-function readTls(directory: string): ClientOptions['tls'] {
+export function readTls(directory: string): ClientOptions['tls'] {
   const read = (name: string): string | undefined => {
     try {
       return pemIn(readFileSync(join(directory, name)), name);

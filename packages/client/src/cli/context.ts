@@ -8,6 +8,8 @@ import type { Printer } from './output/printer.ts';
 /** The services that a command gets from the command line or the REPL. */
 export interface CommandContext {
   readonly client: () => Client;
+  /** Reads `--tls-dir` again. If its files have changed, `client` returns a new client. Absent in the REPL. */
+  readonly reloadTls?: () => void;
   readonly printer: () => Printer;
   /** Reads the data for an argument given as `-`. */
   readonly readStdin: () => Promise<Uint8Array>;

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import type { Client } from '../client.ts';
 import { createClient } from '../connect.ts';
 import { unknownVariables } from '../util/variables.ts';
-import { accessOf, textIn, type AccessOptions } from './access-options.ts';
+import { accessOf, readTls, textIn, type AccessOptions } from './access-options.ts';
 import { addBench } from './commands/bench.ts';
 import { addCompletion } from './commands/completion.ts';
 import { addCommands } from './commands/index.ts';
@@ -47,16 +47,24 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
       throw new UsageError('expected a --timeout above 0; only lock and elect can try without waiting');
     if (command.name() !== 'completion') access = await accessOf(options(), io);
   });
-  const newClient = (): Client =>
+  const newClient = (credentials = access): Client =>
     createClient({
       endpoints: options().endpoints,
       timeoutMs: options().timeout === 0 ? undefined : givenTimeout(),
-      ...access,
+      ...credentials,
     });
   const givenTimeout = (): number | undefined =>
     program.getOptionValueSource('timeout') === 'default' ? undefined : options().timeout;
   addCommands(program, {
     client: () => (client ??= newClient()),
+    reloadTls: () => {
+      const { tlsDir } = options();
+      const tls = tlsDir === undefined ? undefined : readTls(tlsDir);
+      if (JSON.stringify(tls) === JSON.stringify(access.tls)) return;
+      const renewed = newClient({ ...access, tls });
+      void client?.close();
+      [client, access] = [renewed, { ...access, tls }];
+    },
     printer: () => printer,
     readStdin: () => readStdin(io),
     stdin: () => io.stdin,

@@ -39,7 +39,8 @@ export type ArchiverEvent =
   | { readonly type: 'failure'; readonly error: unknown };
 
 export interface ArchiverOptions {
-  readonly api: JsonApi;
+  /** The result may change, for example when a certificate is renewed. */
+  readonly api: () => JsonApi;
   readonly archive: Archive;
   readonly retainMs: number;
   readonly clock: ClientClock;
@@ -81,7 +82,7 @@ export class Archiver {
 
   /**
    * Makes rounds until `stop` is aborted, and then one more. Rejects if the first contact with the cluster or the archive
-   * shows a mistake, such as a wrong key. Later failures are reported, and the work goes on.
+   * shows a mistake, such as a wrong key, or if the cluster refuses the login. Other failures are reported, and the work goes on.
    */
   async run(stop: AbortSignal): Promise<void> {
     const { clock } = this.#options;
@@ -92,7 +93,9 @@ export class Archiver {
         await this.round();
       } catch (error) {
         const mayPass = isSeaworthyError(error) && error.retryable;
-        if (isLast || (!this.#hasStarted && !mayPass)) throw error;
+        // A supervisor may start the command again with newer credentials, which this process would never get.
+        const isLoggedOut = isSeaworthyError(error) && error.code === 'unauthenticated';
+        if (isLast || isLoggedOut || (!this.#hasStarted && !mayPass)) throw error;
         this.#fail(error);
       }
       await sleepUnlessAborted(clock, Math.max(0, beganAt + ROUND_MS - clock.monotonicNow()), stop);

@@ -12,7 +12,7 @@ import { uploadBackup } from './upload-backup.ts';
 const MIN_LOG_BYTES = 64 * 1_048_576;
 
 export interface BaseKeeperOptions {
-  readonly api: JsonApi;
+  readonly api: () => JsonApi;
   readonly archive: Archive;
   readonly retainMs: number;
   readonly wallNow: () => number;
@@ -80,7 +80,7 @@ export class BaseKeeper {
     };
     const upload = { store: archive.store, key: archive.key, serializable: false, prepare };
     await withConnection((connection) =>
-      uploadBackup(new BackupCalls(api, connection, signal, wallNow), upload),
+      uploadBackup(new BackupCalls(api(), connection, signal, wallNow), upload),
     );
     return base;
   }

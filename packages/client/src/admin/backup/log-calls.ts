@@ -6,9 +6,10 @@ import { StickyConnection } from '../http/sticky-connection.ts';
 
 /** One entry may be as large as the largest request that a server can be told to accept, and base64 adds a third. */
 const MAX_PAGE_BYTES = 128 * 1_048_576;
-/** How long a server may take before the next one is asked. It grows if none is that fast. */
-const ATTEMPT_MS = 2_000;
-const PAGE_MS = 30_000;
+/** How long a server may take before the next one is asked. It grows on a link that is too slow for that. */
+const ATTEMPT_MS = { least: 2_000, most: 60_000 } as const;
+/** The archiver reports a failure after the time of this many attempts. */
+const ATTEMPTS = 4;
 /** How often the servers are asked for entries that one of them lacks. A load balancer may pick the same one again. */
 const SEARCHES = 12;
 
@@ -45,21 +46,25 @@ export interface LogRequest {
 
 /** Reads a cluster's log from any of its servers. */
 export class LogCalls {
-  readonly #api: JsonApi;
+  readonly #api: () => JsonApi;
   readonly #connection = new StickyConnection();
-  readonly #options: JsonCallOptions;
+  readonly #signal: AbortSignal;
+  #attemptMs: number = ATTEMPT_MS.least;
 
-  constructor(api: JsonApi, signal: AbortSignal) {
+  constructor(api: () => JsonApi, signal: AbortSignal) {
     this.#api = api;
-    this.#options = { signal, timeoutMs: PAGE_MS, attemptMs: ATTEMPT_MS, connection: this.#connection };
+    this.#signal = signal;
   }
 
   /** The page says that the entries are compacted only if no server was found that has them. */
   async read(request: LogRequest): Promise<LogPage> {
-    const page = await this.#request(request, this.#options);
+    const attemptMs = this.#attemptMs;
+    this.#attemptMs = Math.min(2 * attemptMs, ATTEMPT_MS.most);
+    const page = await this.#request(request, { attemptMs, timeoutMs: ATTEMPTS * attemptMs });
+    this.#attemptMs = Math.max(attemptMs / 2, ATTEMPT_MS.least);
     if (!page.isCompacted) return page;
-    const { endpoints } = this.#api;
-    const hurried = { ...this.#options, timeoutMs: ATTEMPT_MS };
+    const { endpoints } = this.#api();
+    const hurried = { attemptMs, timeoutMs: attemptMs };
     const failed = new Set<Endpoint>();
     for (let search = 0; search < Math.max(SEARCHES, endpoints.length); search++) {
       const endpoint = endpoints[search % endpoints.length] as Endpoint;
@@ -82,13 +87,14 @@ export class LogCalls {
 
   async #request(
     request: LogRequest,
-    options: JsonCallOptions,
+    limits: JsonCallOptions,
     endpoints?: readonly Endpoint[],
   ): Promise<LogPage> {
     const query = Object.entries(request).map(([name, value]) => `${name}=${String(value)}`);
     const path = `archive/entries?${query.join('&')}`;
     const call = { method: 'POST', path, isIdempotent: true, maxBytes: MAX_PAGE_BYTES } as const;
-    return pageIn((await this.#api.request(call, options, endpoints)).answer);
+    const options = { ...limits, signal: this.#signal, connection: this.#connection };
+    return pageIn((await this.#api().request(call, options, endpoints)).answer);
   }
 }
 

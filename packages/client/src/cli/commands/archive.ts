@@ -1,5 +1,6 @@
 // `backup --continuous`, and `backup verify` for an archive.
 import { Archiver, type ArchiverEvent } from '../../admin/backup/archiver.ts';
+import type { JsonApi } from '../../admin/http/json-api.ts';
 import { Archive } from '../../backup/archive/archive.ts';
 import { describeStretch, timeText, type Stretch } from '../../backup/archive/outline.ts';
 import { verifyArchive, type VerifiedLine } from '../../backup/archive/verify-archive.ts';
@@ -35,14 +36,20 @@ export async function runArchiver(
     stop.abort();
     cancelEnd ??= systemClock.schedule(STOP_MS, endNow);
   });
+  let api = context.client().adminApi('archives');
+  const print = eventPrinter(context);
+  const onEvent = (event: ArchiverEvent): void => {
+    print(event);
+    if (event.type === 'failure') api = withNewestTls(context, api);
+  };
   const archiver = new Archiver({
-    api: context.client().adminApi('archives'),
+    api: () => api,
     archive,
     retainMs,
     clock: systemClock,
     wallNow: Date.now,
     signal: end.signal,
-    onEvent: eventPrinter(context),
+    onEvent,
   });
   try {
     if (archive.chosenLine !== null) throw new UsageError(`name the archive itself: ${archive.location}`);
@@ -62,6 +69,17 @@ export async function runArchiver(
     stopListening();
     endNow();
     archiver.close();
+  }
+}
+
+/** An archiver runs for longer than its certificate is valid. Files that are half replaced are read again later. */
+function withNewestTls(context: CommandContext, api: JsonApi): JsonApi {
+  try {
+    const before = context.client();
+    context.reloadTls?.();
+    return context.client() === before ? api : context.client().adminApi('archives');
+  } catch {
+    return api;
   }
 }
 

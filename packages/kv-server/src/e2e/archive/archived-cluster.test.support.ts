@@ -86,8 +86,9 @@ export class ArchivedCluster {
   async archiver(choices: ArchiverChoices = {}): Promise<SteppedArchiver> {
     const { retainMs = 7 * DAY_SECONDS * 1_000, client = this.kv, wallNow = this.#clock.wallNow } = choices;
     const events: ArchiverEvent[] = [];
+    const api = client.adminApi('archives');
     const archiver = new Archiver({
-      api: client.adminApi('archives'),
+      api: () => api,
       archive: await Archive.open(this.location, this.key),
       retainMs,
       // The pauses between the archiver's tasks pass with the time of day.
