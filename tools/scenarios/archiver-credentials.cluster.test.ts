@@ -19,7 +19,9 @@ it('an archiver picks up new certificates, and exits when its password has been 
   });
   const start = (program: string, args: string): TestProcess => {
     const env = { SEAWORTHY_PASSWORD: PASSWORD };
-    processes.push(new TestProcess(process.execPath, [program, ...args.split(' ')], { cwd, env }));
+    processes.push(
+      new TestProcess(process.execPath, [program, ...args.split(' ')], { cwd, env, stdio: 'pipe' }),
+    );
     return processes.at(-1) as TestProcess;
   };
   await writeFile(join(cwd, 'password'), PASSWORD);

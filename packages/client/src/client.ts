@@ -252,12 +252,7 @@ export class Client extends Keyspace {
    * minutes, it is resumed. The call has no time limit of its own.
    */
   async backup(file: string, options: BackupOptions = {}): Promise<BackupHeader> {
-    return await takeBackup(this.adminApi('backups'), file, options);
-  }
-
-  /** @internal The HTTP API of the servers. `feature` names what an old server lacks. */
-  adminApi(feature: string): JsonApi {
-    return new JsonApi(this.#settings, this.#end.signal, feature);
+    return await takeBackup(new JsonApi(this.#settings, this.#end.signal, 'backups'), file, options);
   }
 
   /** Fetches the status of every endpoint; does not reject when servers cannot be reached. */

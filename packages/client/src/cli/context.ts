@@ -1,15 +1,15 @@
 import type { Readable } from 'node:stream';
 
 import type { Client } from '../client.ts';
-import type { CallOptions } from '../options.ts';
+import type { CallOptions, ClientOptions } from '../options.ts';
 import type { CliIo, OnSignal } from './io.ts';
 import type { Printer } from './output/printer.ts';
 
 /** The services that a command gets from the command line or the REPL. */
 export interface CommandContext {
   readonly client: () => Client;
-  /** Reads `--tls-dir` again. If its files have changed, `client` returns a new client. Absent in the REPL. */
-  readonly reloadTls?: () => void;
+  /** The options of the client, with the files that `--tls-dir` has now. Absent in the REPL. */
+  readonly clientOptions?: () => ClientOptions;
   readonly printer: () => Printer;
   /** Reads the data for an argument given as `-`. */
   readonly readStdin: () => Promise<Uint8Array>;

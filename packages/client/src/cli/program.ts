@@ -47,23 +47,19 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
       throw new UsageError('expected a --timeout above 0; only lock and elect can try without waiting');
     if (command.name() !== 'completion') access = await accessOf(options(), io);
   });
-  const newClient = (credentials = access): Client =>
+  const newClient = (): Client =>
     createClient({
       endpoints: options().endpoints,
       timeoutMs: options().timeout === 0 ? undefined : givenTimeout(),
-      ...credentials,
+      ...access,
     });
   const givenTimeout = (): number | undefined =>
     program.getOptionValueSource('timeout') === 'default' ? undefined : options().timeout;
   addCommands(program, {
     client: () => (client ??= newClient()),
-    reloadTls: () => {
-      const { tlsDir } = options();
-      const tls = tlsDir === undefined ? undefined : readTls(tlsDir);
-      if (JSON.stringify(tls) === JSON.stringify(access.tls)) return;
-      const renewed = newClient({ ...access, tls });
-      void client?.close();
-      [client, access] = [renewed, { ...access, tls }];
+    clientOptions: () => {
+      const { endpoints, tlsDir } = options();
+      return { endpoints, ...access, ...(tlsDir === undefined ? {} : { tls: readTls(tlsDir) }) };
     },
     printer: () => printer,
     readStdin: () => readStdin(io),

@@ -7,13 +7,13 @@ export function endLeases(
   store: KeyValueStore,
   now: number,
   level: number,
-  onEnded?: () => void,
+  onStep?: (cause: 'expiry') => void,
 ): void {
   for (const lease of leases.advance(now, level)) {
     leases.remove(lease);
     store.begin();
     for (const key of keysOf(lease)) store.delete(key);
     store.commit();
-    onEnded?.();
+    onStep?.('expiry');
   }
 }

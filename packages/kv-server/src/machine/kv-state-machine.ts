@@ -91,7 +91,7 @@ export class KvStateMachine implements StateMachine<Replies> {
    * @internal Called after each command with its sender, and after each lease that has expired. Each of these steps
    * makes at most one revision, so the replay of an archive can see every revision, even within an entry.
    */
-  onStep: ((cause: Sender | 'expiry' | null) => void) | null = null;
+  onStep: ((cause: Sender | 'expiry' | null) => void) | undefined;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
   /**
@@ -378,8 +378,8 @@ export class KvStateMachine implements StateMachine<Replies> {
     } catch (error) {
       return unreadable(index, this.#level, error);
     }
-    const isBatched = start > 0;
-    if (isBatched && command.op === 'open-session')
+    // Only a command within a batch begins after the entry's first byte.
+    if (start > 0 && command.op === 'open-session')
       return refusal('invalid_request', 'a session is opened by an entry of its own');
     this.#advance(command.time);
     const refused = this.#access.isOn ? whyCommandRefused(this, index, command, sender) : null;
@@ -390,17 +390,14 @@ export class KvStateMachine implements StateMachine<Replies> {
 
   /** Advances log time to `time`, and expires sessions, leases and history. */
   #advance(time: number): void {
-    this.#logTime = Math.max(this.#logTime, time);
-    const now = this.#logTime;
+    const now = (this.#logTime = Math.max(this.#logTime, time));
     this.#sessions.expire(now, this.#settings.sessionTtlMs);
     if (!rulesAt(this.#level).keepsHistory || time === 0) return;
-    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level, this.#onExpired);
+    if (now >= this.#leases.dueAt) endLeases(this.#leases, this.#store, now, this.#level, this.onStep);
     if (now < this.#marks.dueAt) return;
     const old = this.#marks.advance(now, this.revision, historyMsOf(this.#settings));
     if (old > 0) compactAt(this.#level, this.#store, old);
   }
-
-  readonly #onExpired = (): void => this.onStep?.('expiry');
 
   #applySettings(data: Uint8Array): Reply {
     const settings = decodeSettings(data);

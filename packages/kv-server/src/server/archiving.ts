@@ -1,6 +1,7 @@
 import type { Clock, LogStore, NodeEvent, NodeId } from '@seaworthy/core';
 import { membersOf, type Member, type PeerHooks } from '@seaworthy/replica/internal';
 
+import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
 import { archiveReport, ArchiveReports, type ArchiveReport } from '../service/archive/archive-reports.ts';
 import { ArchivedLog } from '../service/archive/archived-log.ts';
@@ -18,13 +19,7 @@ const REPORT = 'archive-report';
 const TIMES = 'append-times';
 const ASK_MS = 2_000;
 
-export interface ArchivingOptions {
-  readonly clock: Clock;
-  readonly machine: KvStateMachine;
-  readonly privileges: Privileges;
-  readonly member: Pick<Member<unknown>, 'node' | 'network' | 'membership'>;
-  readonly hasRoom: () => boolean;
-}
+type Peers = Pick<Member<unknown>, 'node' | 'network' | 'membership'>;
 
 /**
  * Connects the parts that serve an archiver to a node's log and to its peers. The member that an archiver reads from
@@ -32,14 +27,16 @@ export interface ArchivingOptions {
  */
 export class Archiving {
   readonly feed: LogFeed;
-  readonly reports: ArchiveReports;
-  readonly #options: ArchivingOptions;
+  readonly #reports: ArchiveReports;
+  readonly #clock: Clock;
+  readonly #member: Peers;
+  #monitor: NodeMonitor | null = null;
   #log: ArchivedLog | null = null;
 
-  constructor(options: ArchivingOptions) {
-    const { clock, machine, privileges, member } = options;
-    this.#options = options;
-    this.reports = new ArchiveReports(clock);
+  constructor(clock: Clock, machine: KvStateMachine, privileges: Privileges, member: Peers) {
+    this.#clock = clock;
+    this.#member = member;
+    this.#reports = new ArchiveReports(clock);
     this.feed = new LogFeed({
       clock,
       machine,
@@ -53,9 +50,14 @@ export class Archiving {
     });
   }
 
+  attach(monitor: NodeMonitor): void {
+    this.#monitor = monitor;
+    monitor.archiveBehindMs = () => this.#reports.behindMs;
+  }
+
   wrap(store: LogStore): LogStore {
-    const { clock, hasRoom } = this.#options;
-    this.#log = new ArchivedLog(store, { clock, hasRoom, stored: () => this.reports.stored });
+    const hasRoom = (): boolean => this.#monitor?.conditions?.isWrong('disk-space') !== true;
+    this.#log = new ArchivedLog(store, { clock: this.#clock, hasRoom, stored: () => this.#reports.stored });
     return this.#log;
   }
 
@@ -78,11 +80,11 @@ export class Archiving {
   }
 
   get #identity(): string | undefined {
-    return this.#options.member.membership?.memberIdentity?.identity;
+    return this.#member.membership?.memberIdentity?.identity;
   }
 
   async #askLeader(leader: NodeId, question: TimesQuestion): Promise<LeaderTimes> {
-    const { network } = this.#options.member;
+    const { network } = this.#member;
     const address = network?.addressOf(leader) ?? null;
     if (network === null || address === null) throw new Error('its address is unknown');
     const request = { ask: TIMES, identity: this.#identity, ...question };
@@ -91,7 +93,7 @@ export class Archiving {
 
   #passOn(report: ArchiveReport): void {
     this.#take(report);
-    const { node, network } = this.#options.member;
+    const { node, network } = this.#member;
     if (node === null) return;
     // A member that misses a report gets the next one.
     for (const id of membersOf(node.status().configuration))
@@ -99,7 +101,7 @@ export class Archiving {
   }
 
   #take(report: ArchiveReport): void {
-    this.reports.add(report);
+    this.#reports.add(report);
     this.#log?.review();
   }
 }

@@ -2,13 +2,11 @@ import { type NodeEvent, type NodeId, RaftError, type RaftNode } from '@seaworth
 import {
   type Address,
   type Certificates,
-  type Change,
   diskOf,
   formatAddress,
   isWildcard,
   Member,
   type MemberProgram,
-  MembershipError,
   pause,
   SERVER_REMEDIES,
   within,
@@ -38,6 +36,7 @@ import { reclaimWhenIdle } from '../service/reclaim-when-idle.ts';
 import { Tracer } from '../tracing/tracer.ts';
 import { VERSION } from '../version.ts';
 import { Archiving } from './archiving.ts';
+import { changeMembers } from './change-members.ts';
 import { checkOptionNames } from './check-option-names.ts';
 import { createDigestMonitor } from './create-digest-monitor.ts';
 import { assertServerDirectory } from './directory-kind.ts';
@@ -131,14 +130,8 @@ export class KvServer {
     this.#digests = createDigestMonitor(options, stateMachine, this.#monitor, this.#service.bulkThrottle);
     this.#backups = new Backups(this.#service, stateMachine, clock, random);
     this.#backups.identity = () => this.#member.membership?.memberIdentity?.identity;
-    this.#archiving = new Archiving({
-      clock,
-      machine: stateMachine,
-      privileges: this.#service.privileges,
-      member: this.#member,
-      hasRoom: () => this.#monitor.conditions?.isWrong('disk-space') !== true,
-    });
-    this.#monitor.archiveBehindMs = () => this.#archiving.reports.behindMs;
+    this.#archiving = new Archiving(clock, stateMachine, this.#service.privileges, this.#member);
+    this.#archiving.attach(this.#monitor);
     const { rootPassword: password } = options;
     this.#rootCreator =
       password === undefined
@@ -281,7 +274,7 @@ export class KvServer {
       native: this.#native,
       monitor: this.#monitor,
       readMetrics: (isOpenMetrics) => this.#readMetrics(isOpenMetrics),
-      changeMembers: (change) => this.#changeMembers(change),
+      changeMembers: (change) => changeMembers(this.#member.membership, this.#protection, change),
       accounts,
       backups: this.#backups,
       logFeed: this.#archiving.feed,
@@ -384,14 +377,6 @@ export class KvServer {
     this.#monitor.failure = error;
     this.#endReady();
     this.#options.onFailure(error);
-  }
-
-  async #changeMembers(change: Change): Promise<unknown> {
-    if (this.#member.membership === null)
-      throw new MembershipError('no_leader', 'this server is still recovering, or does not support members');
-    const why = change.type === 'add' ? this.#protection.whyNoNewMembers : null;
-    if (why !== null) throw new MembershipError('not_joinable', why);
-    return await this.#member.membership.change(change);
   }
 
   #keep(use: 'clients' | 'peers', certificates: Certificates | null): Certificates | null {

@@ -7,6 +7,7 @@
  * whatever the last segment is. It holds at most one segment in memory, and reads no more until that is stored.
  */
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 
 import type { Archive } from '../../backup/archive/archive.ts';
 import { expire } from '../../backup/archive/expire.ts';
@@ -14,9 +15,10 @@ import type { Line } from '../../backup/archive/line.ts';
 import type { SegmentHeader } from '../../backup/archive/segment.ts';
 import { BackupError } from '../../backup/backup-error.ts';
 import { isSeaworthyError } from '../../errors.ts';
+import { resolveOptions, type ClientOptions } from '../../options.ts';
 import type { ClientClock } from '../../system/ports.ts';
 import { sleepUnlessAborted } from '../../system/timeouts.ts';
-import type { JsonApi } from '../http/json-api.ts';
+import { JsonApi } from '../http/json-api.ts';
 import { BackgroundTask } from './background-task.ts';
 import { BaseKeeper } from './base-keeper.ts';
 import { LogCalls, type LogPage, type LogRequest } from './log-calls.ts';
@@ -39,8 +41,8 @@ export type ArchiverEvent =
   | { readonly type: 'failure'; readonly error: unknown };
 
 export interface ArchiverOptions {
-  /** The result may change, for example when a certificate is renewed. */
-  readonly api: () => JsonApi;
+  /** Called again after each failure, because an archiver runs for longer than its certificate is valid. */
+  readonly clientOptions: () => ClientOptions;
   readonly archive: Archive;
   readonly retainMs: number;
   readonly clock: ClientClock;
@@ -62,6 +64,7 @@ export class Archiver {
   readonly #id: string;
   readonly #base: BackgroundTask;
   readonly #expiry: BackgroundTask;
+  #api: JsonApi;
   #position: Position | null = null;
   /** The number of the newest line that the cluster's log no longer continues. */
   #abandonedLine = 0;
@@ -71,9 +74,10 @@ export class Archiver {
   #completeAt: number | null = null;
 
   constructor(options: ArchiverOptions) {
-    const { api, archive, clock, signal, retainMs } = options;
+    const { archive, clock, signal, retainMs } = options;
     this.#options = options;
-    this.#log = new LogCalls(api, signal);
+    this.#api = this.#newApi();
+    this.#log = new LogCalls(() => this.#api, signal);
     this.#id = createHash('sha256').update(archive.location).digest('hex').slice(0, 16);
     const onFailure = (error: unknown): void => this.#fail(error);
     this.#base = new BackgroundTask(clock, 0, onFailure);
@@ -90,7 +94,10 @@ export class Archiver {
       isLast = stop.aborted;
       const beganAt = clock.monotonicNow();
       try {
-        await this.round();
+        // While another archiver does the work, this one insists only to learn the archive's state, and to stop safely.
+        let isStored = await this.round();
+        if (!isStored && !this.#isCurrent) isStored = await this.round();
+        while (!isStored && isLast) isStored = await this.round();
       } catch (error) {
         const mayPass = isSeaworthyError(error) && error.retryable;
         // A supervisor may start the command again with newer credentials, which this process would never get.
@@ -102,22 +109,30 @@ export class Archiver {
     }
   }
 
-  /** Stores what the cluster has committed, and starts a base or an expiry if one is due. */
-  async round(): Promise<void> {
+  /**
+   * Stores what the cluster has committed, and starts a base or an expiry if one is due. Returns false if another
+   * archiver has written a segment first.
+   */
+  async round(): Promise<boolean> {
     const { clock, signal } = this.#options;
     for (;;) {
       signal.throwIfAborted();
       const position = (this.#position ??= await this.#findPosition());
       if (position === null) continue;
-      if (position.next.bytes >= SEGMENT_BYTES && !(await this.#store(position))) return;
+      // This segment is left from a round in which the store has failed.
+      if (position.next.bytes >= SEGMENT_BYTES && !(await this.#store(position))) return false;
       const askedAt = clock.monotonicNow();
       const page = await this.#log.read(this.#requestFor(position.next, askedAt));
       const outcome = await this.#take(position, page);
-      if (outcome === 'overtaken') return;
-      if (outcome === 'taken') this.#startTasks(position, page.now);
-      if (outcome === 'left' || position.next.last < page.applied) continue;
-      if (position.next.isIdle || (await this.#store(position))) this.#noteComplete(position, askedAt);
-      return;
+      if (outcome === 'overtaken') return false;
+      const { last, bytes, isIdle } = position.next;
+      const isAtEnd = last >= page.applied;
+      if (outcome === 'left' || (!isAtEnd && bytes < SEGMENT_BYTES)) continue;
+      if (!(isAtEnd && isIdle) && !(await this.#store(position))) return false;
+      this.#startTasks(position, page.now);
+      if (!isAtEnd) continue;
+      this.#noteComplete(position, askedAt);
+      return true;
     }
   }
 
@@ -201,7 +216,8 @@ export class Archiver {
       isNext && last < header.number + MAX_PROBES ? await line.segment(last, header.identity) : null;
     if (winner !== null && 'header' in winner) position.next = new NextSegment(winner.header);
     else this.#position = null;
-    return false;
+    // The winner may be this very write, if its answer was lost and the request was repeated.
+    return isDeepStrictEqual(this.#position?.next.head, header);
   }
 
   /** Finds the end of the cluster's line, or starts a line. Returns null if another archiver was first. */
@@ -253,7 +269,8 @@ export class Archiver {
       );
     this.#hasStarted = true;
     this.#isCurrent = false;
-    return { line, bases: new BaseKeeper(line, this.#options), next: new NextSegment(head) };
+    const bases = new BaseKeeper(line, { ...this.#options, api: () => this.#api });
+    return { line, bases, next: new NextSegment(head) };
   }
 
   #startTasks({ line, bases, next: { head } }: Position, now: number): void {
@@ -280,6 +297,17 @@ export class Archiver {
 
   #fail(error: unknown): void {
     this.#isCurrent = false;
-    if (!this.#options.signal.aborted) this.#options.onEvent({ type: 'failure', error });
+    if (this.#options.signal.aborted) return;
+    this.#options.onEvent({ type: 'failure', error });
+    try {
+      this.#api = this.#newApi();
+    } catch {
+      // The certificates are being replaced. They are read again after the next failure.
+    }
+  }
+
+  #newApi(): JsonApi {
+    const { clientOptions, signal } = this.#options;
+    return new JsonApi(resolveOptions(clientOptions()), signal, 'archives');
   }
 }

@@ -1,6 +1,5 @@
 // `backup --continuous`, and `backup verify` for an archive.
 import { Archiver, type ArchiverEvent } from '../../admin/backup/archiver.ts';
-import type { JsonApi } from '../../admin/http/json-api.ts';
 import { Archive } from '../../backup/archive/archive.ts';
 import { describeStretch, timeText, type Stretch } from '../../backup/archive/outline.ts';
 import { verifyArchive, type VerifiedLine } from '../../backup/archive/verify-archive.ts';
@@ -25,31 +24,27 @@ export async function runArchiver(
   key: Uint8Array | null,
   retainMs: number,
 ): Promise<void> {
+  const { clientOptions } = context;
+  if (clientOptions === undefined) throw new UsageError('run backup --continuous outside the prompt');
   const archive = await Archive.open(location, key);
   const [stop, end] = [new AbortController(), new AbortController()];
   const endNow = (): void => {
     end.abort();
     archive.close();
   };
-  let cancelEnd: (() => void) | undefined;
-  const stopListening = context.onSignal(() => {
-    stop.abort();
-    cancelEnd ??= systemClock.schedule(STOP_MS, endNow);
-  });
-  let api = context.client().adminApi('archives');
-  const print = eventPrinter(context);
-  const onEvent = (event: ArchiverEvent): void => {
-    print(event);
-    if (event.type === 'failure') api = withNewestTls(context, api);
-  };
   const archiver = new Archiver({
-    api: () => api,
+    clientOptions,
     archive,
     retainMs,
     clock: systemClock,
     wallNow: Date.now,
     signal: end.signal,
-    onEvent,
+    onEvent: eventPrinter(context),
+  });
+  let cancelEnd: (() => void) | undefined;
+  const stopListening = context.onSignal(() => {
+    stop.abort();
+    cancelEnd ??= systemClock.schedule(STOP_MS, endNow);
   });
   try {
     if (archive.chosenLine !== null) throw new UsageError(`name the archive itself: ${archive.location}`);
@@ -69,17 +64,6 @@ export async function runArchiver(
     stopListening();
     endNow();
     archiver.close();
-  }
-}
-
-/** An archiver runs for longer than its certificate is valid. Files that are half replaced are read again later. */
-function withNewestTls(context: CommandContext, api: JsonApi): JsonApi {
-  try {
-    const before = context.client();
-    context.reloadTls?.();
-    return context.client() === before ? api : context.client().adminApi('archives');
-  } catch {
-    return api;
   }
 }
 

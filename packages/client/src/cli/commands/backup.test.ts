@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { readBackupHeader } from '../../backup/backup-file.ts';
+import { openFile } from '../../backup/objects/directory-store.ts';
 import { BackupWriter, openBackup } from '../../backup/index.ts';
 import { runProgram } from '../run-program.test.support.ts';
 import { untilShown } from '../../testing/until-shown.test.support.ts';
@@ -120,7 +121,7 @@ it('backup --keep overwrites no backup when a corrected clock shows the same tim
     warnings.push(stderr.includes('may have lost its data'));
   }
   const names = (await readdir(folder)).filter((name) => name.endsWith('backup')).sort();
-  const headers = await Promise.all(names.map((name) => readBackupHeader(join(folder, name))));
+  const headers = await Promise.all(names.map((name) => openFile(join(folder, name)).then(readBackupHeader)));
   expect(headers.map(({ revision }) => revision)).toEqual([900, 1, 2]);
   expect(warnings).toEqual([false, true, false]);
 });
@@ -224,7 +225,7 @@ async function changingServer(): Promise<{
 /** The identity and revision of each backup in a folder. */
 async function contentsOf(folder: string): Promise<string[]> {
   const names = (await readdir(folder)).filter((name) => !/\.(keep|order)$/.test(name));
-  const headers = await Promise.all(names.map((name) => readBackupHeader(join(folder, name))));
+  const headers = await Promise.all(names.map((name) => openFile(join(folder, name)).then(readBackupHeader)));
   return headers.map(({ identity = '?', revision }) => `${identity}${revision}`).sort();
 }
 
@@ -264,7 +265,7 @@ it.each([
   let warnings = '';
   for (const state of taken.split(' ')) {
     warnings += (await backUp(stateOf(state), [file])).stderr;
-    expect(await readBackupHeader(file)).toMatchObject(stateOf(state));
+    expect(await readBackupHeader(await openFile(file))).toMatchObject(stateOf(state));
   }
   expect(await contentsOf(dirname(file))).toEqual(kept.split(' '));
   expect(warnings.includes(`kept as ${file}.`)).toBe(kept.includes(' '));
@@ -309,7 +310,7 @@ it.each([
     const [{ backUp, requests }, file] = [await changingServer(), await newFile()];
     expect((await backUp({ ...stateOf('a1'), ...first }, [file], 1)).code).toBe(1);
     expect((await backUp({ ...stateOf('a1'), ...second }, [file])).code).toBe(0);
-    expect((await readBackupHeader(file)).source?.id).toBe(used);
+    expect((await readBackupHeader(await openFile(file))).source?.id).toBe(used);
     expect(requests).toContain(`DELETE /v1/backups/${unused}`);
     expect(await readdir(dirname(file))).toHaveLength(1);
   },

@@ -67,7 +67,7 @@ function atRevision(outline: Outline, revision: number): Promise<State> {
       if (error instanceof RevisionReached) return 'stopped';
       throw error;
     } finally {
-      machine.onStep = null;
+      machine.onStep = undefined;
     }
   });
 }

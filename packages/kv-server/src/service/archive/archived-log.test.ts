@@ -20,7 +20,7 @@ function setUp(stored: number) {
     append: done,
     reset: done,
     compact: ({ index }) => done().then(void state.compacted.push(index)),
-  } satisfies Partial<LogStore> as LogStore;
+  } satisfies Partial<LogStore> as unknown as LogStore;
   const clock: Clock = {
     ...systemClock,
     wallNow: () => state.wallMs,

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { restore } from '../../commands/restore/restore.ts';
-import type { KvServer } from '../../server/kv-server.ts';
-import { SECRET } from '../../testing/server-cluster.ts';
+import { restore } from '../../../commands/restore/restore.ts';
+import type { KvServer } from '../../../server/kv-server.ts';
+import { SECRET } from '../../../testing/server-cluster.ts';
 import { ArchivedCluster, DAY_SECONDS, printedBy } from './archived-cluster.test.support.ts';
 
 const COMPACTING = { snapshotEveryEntries: 10, keepEntries: 0 };
@@ -44,7 +44,7 @@ describe('the archiver', () => {
     expect(await world.objects()).toEqual(objects);
   });
 
-  it('shares an archive with a second archiver, and either can go on alone', async () => {
+  it('shares an archive with a second archiver, and either stores the last write when it is stopped', async () => {
     const world = await ArchivedCluster.create();
     await world.startOne();
     const both = await Promise.all([world.archiver(), world.archiver()]);
@@ -54,8 +54,7 @@ describe('the archiver', () => {
     }
     for (const archiver of both) {
       await world.kv.increment('count');
-      await archiver.round();
-      await archiver.round();
+      await archiver.stop();
       expect(await world.keysAt('end')).toEqual(await world.liveKeys());
     }
     expect(await world.objects('line-2')).toEqual([]);
@@ -79,10 +78,12 @@ describe('the archiver', () => {
   it('finds the entries that it lacks on every member, although they have taken snapshots', async () => {
     const world = await ArchivedCluster.create();
     const [first, , last] = (await world.startThree(COMPACTING)) as [KvServer, KvServer, KvServer];
-    await world.archiver({ client: await world.connect([first]) });
+    await world.connect([first]);
+    await world.archiver();
     await until('the report to reach every member', () => last.status()?.archiveBehindMs !== undefined);
     await writePastSnapshots(world, last);
-    const archiver = await world.archiver({ client: await world.connect([last]) });
+    await world.connect([last]);
+    const archiver = await world.archiver();
     expect(archiver.events.map(({ type }) => type)).not.toContain('gap');
     expect(await world.keysAt({ revision: 2 })).toEqual({ count: '2' });
   });
@@ -130,8 +131,8 @@ describe('the archiver', () => {
     const world = await ArchivedCluster.create();
     const server = await world.startOne('n1', { secret: SECRET });
     await turnAccessOn(world, server);
-    const client = await world.connect([server], { user: 'ann', password: 'the password of ann' });
-    await expect(world.archiver({ client })).rejects.toMatchObject({ code: 'permission_denied' });
+    await world.connect([server], { user: 'ann', password: 'the password of ann' });
+    await expect(world.archiver()).rejects.toMatchObject({ code: 'permission_denied' });
     const answer = await fetch(`${server.clientUrl}/v1/archive/entries?after=1`, { method: 'POST' });
     expect(answer.status).toBe(401);
   });

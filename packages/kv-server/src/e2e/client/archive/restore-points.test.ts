@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { until } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
-import { EXIT } from '../../commands/exit-codes.ts';
-import { restore } from '../../commands/restore/restore.ts';
+import { EXIT } from '../../../commands/exit-codes.ts';
+import { restore } from '../../../commands/restore/restore.ts';
 import { ArchivedCluster, DAY_SECONDS, printedBy } from './archived-cluster.test.support.ts';
 
 /** An archive in which `k` became 1, 2 and 3 at these revisions, in consecutive seconds and segments. */
@@ -94,8 +94,8 @@ describe('a restore to a time', () => {
     const world = await ArchivedCluster.create();
     const servers = await world.startThree();
     const leader = await world.cluster.leader();
-    const client = await world.connect(servers.filter((server) => server !== leader));
-    const archiver = await world.archiver({ client });
+    await world.connect(servers.filter((server) => server !== leader));
+    const archiver = await world.archiver();
     world.second += 10;
     await world.kv.put('k', '1');
     world.second += 10;

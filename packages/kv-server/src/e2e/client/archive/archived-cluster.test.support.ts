@@ -7,13 +7,13 @@ import { Archiver, verifyArchive, type ArchiverEvent } from '@seaworthy/client/i
 import { systemClock, type Clock } from '@seaworthy/core';
 import { onTestFinished, vi } from 'vitest';
 
-import { itemsIn } from '../../commands/archive/changes.ts';
-import { history } from '../../commands/archive/history.ts';
-import type { Point } from '../../commands/archive/point.ts';
-import { stateAt } from '../../commands/archive/state-at.ts';
-import type { KvServer } from '../../server/kv-server.ts';
-import type { KvServerOptions } from '../../server/server-options.ts';
-import { ServerCluster } from '../../testing/server-cluster.ts';
+import { itemsIn } from '../../../commands/archive/changes.ts';
+import { history } from '../../../commands/archive/history.ts';
+import type { Point } from '../../../commands/archive/point.ts';
+import { stateAt } from '../../../commands/archive/state-at.ts';
+import type { KvServer } from '../../../server/kv-server.ts';
+import type { KvServerOptions } from '../../../server/server-options.ts';
+import { ServerCluster } from '../../../testing/server-cluster.ts';
 
 export const DAY_SECONDS = 86_400;
 const START_SECOND = Date.UTC(2027, 2, 1, 9) / 1_000;
@@ -23,11 +23,12 @@ export interface SteppedArchiver {
   readonly events: ArchiverEvent[];
   /** Makes one round, and waits for the base and the expiry that it starts. */
   round(): Promise<void>;
+  /** Does what the archiver does after a signal. */
+  stop(): Promise<void>;
 }
 
 interface ArchiverChoices {
   readonly retainMs?: number;
-  readonly client?: Client;
   /** The archiver's own time of day. Default: that of the servers. */
   readonly wallNow?: () => number;
 }
@@ -42,6 +43,7 @@ export class ArchivedCluster {
   readonly #clock: Clock = { ...systemClock, wallNow: () => this.second * 1_000 + 900 };
   readonly #closers: (() => unknown)[] = [];
   #client: Client | null = null;
+  #options: ClientOptions = { endpoints: [] };
 
   private constructor(cluster: ServerCluster) {
     this.cluster = cluster;
@@ -77,18 +79,19 @@ export class ArchivedCluster {
   }
 
   async connect(servers: readonly KvServer[], options: Partial<ClientOptions> = {}): Promise<Client> {
-    const client = await connect({ endpoints: servers.map(({ clientUrl }) => clientUrl), ...options });
+    this.#options = { endpoints: servers.map(({ clientUrl }) => clientUrl), ...options };
+    const client = await connect(this.#options);
     this.#closers.push(() => client.close());
     return (this.#client = client);
   }
 
-  /** Starts an archiver, and lets it store its first base. */
+  /** Starts an archiver with the endpoints and login of the last client, and lets it store its first base. */
   async archiver(choices: ArchiverChoices = {}): Promise<SteppedArchiver> {
-    const { retainMs = 7 * DAY_SECONDS * 1_000, client = this.kv, wallNow = this.#clock.wallNow } = choices;
+    const { retainMs = 7 * DAY_SECONDS * 1_000, wallNow = this.#clock.wallNow } = choices;
+    const client = this.#options;
     const events: ArchiverEvent[] = [];
-    const api = client.adminApi('archives');
     const archiver = new Archiver({
-      api: () => api,
+      clientOptions: () => client,
       archive: await Archive.open(this.location, this.key),
       retainMs,
       // The pauses between the archiver's tasks pass with the time of day.
@@ -103,7 +106,7 @@ export class ArchivedCluster {
       await archiver.settled();
     };
     await round();
-    return { events, round };
+    return { events, round, stop: () => archiver.run(AbortSignal.abort()) };
   }
 
   /** The keys and values that a restore to `point` gives. */
