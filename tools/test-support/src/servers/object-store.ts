@@ -20,6 +20,8 @@ export interface ObjectStore extends AsyncDisposable {
   /** The URL of the S3 API, as `http://127.0.0.1:PORT`. */
   readonly endpoint: string;
   readonly port: number;
+  /** The id of the process that was started last. */
+  readonly pid: number | undefined;
   /** The variables that point a client of S3 at this store, and keep it from looking for a metadata service. */
   readonly env: {
     readonly AWS_ENDPOINT_URL: string;
@@ -65,8 +67,8 @@ export function hasObjectStore(kind: ObjectStoreKind): boolean {
   );
 }
 
-/** Starts a store in a new temporary directory, and waits until its bucket takes writes. */
-export async function startObjectStore(kind: ObjectStoreKind): Promise<ObjectStore> {
+/** Starts a store in a new directory within `parent`, and waits until its bucket takes writes. */
+export async function startObjectStore(kind: ObjectStoreKind, parent = tmpdir()): Promise<ObjectStore> {
   if (!hasObjectStore(kind)) throw new Error(`${KINDS[kind].program} or curl is not installed`);
   const { program, prepare } = KINDS[kind];
   const port = await freePort();
@@ -77,7 +79,7 @@ export async function startObjectStore(kind: ObjectStoreKind): Promise<ObjectSto
     AWS_SECRET_ACCESS_KEY: randomUUID(),
     AWS_EC2_METADATA_DISABLED: 'true',
   };
-  const directory = await mkdtemp(join(tmpdir(), `seaworthy-${kind}-`));
+  const directory = await mkdtemp(join(parent, `seaworthy-${kind}-`));
   await mkdir(join(directory, 'data'));
   const launch = await prepare(directory, port, env);
   let child: ChildProcess | undefined;
@@ -86,6 +88,9 @@ export async function startObjectStore(kind: ObjectStoreKind): Promise<ObjectSto
     bucket: BUCKET,
     endpoint: env.AWS_ENDPOINT_URL,
     port,
+    get pid() {
+      return child?.pid;
+    },
     env,
     kill: () => stop(child ? [child] : []),
     async start() {
