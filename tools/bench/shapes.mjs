@@ -110,3 +110,8 @@ export const GROUPS = [
     ],
   },
 ];
+
+/** The plan of the shape with this name. */
+export function planOf(name) {
+  return GROUPS.flatMap(({ shapes }) => shapes).find((each) => each.name === name).plan;
+}

@@ -1,5 +1,6 @@
 /** The arguments that make each benchmark finish quickly. Such a run is too short to measure anything. */
 export const SHORT_RUNS = {
+  archive: '--short',
   bundle: '',
   check: '--short --against ..',
   checker: '--rounds 1 --transactions 20000',

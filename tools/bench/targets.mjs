@@ -2,10 +2,10 @@ import { round, sum } from '@seaworthy/test-support';
 
 import { pairedRatio } from './report.mjs';
 
-const atLeast = (limit) => ({ text: `≥ ${limit}`, holds: (value) => value >= limit });
-const atMost = (limit) => ({ text: `≤ ${limit}`, holds: (value) => value <= limit });
+export const atLeast = (limit) => ({ text: `≥ ${limit}`, holds: (value) => value >= limit });
+export const atMost = (limit) => ({ text: `≤ ${limit}`, holds: (value) => value <= limit });
 const below = (limit) => ({ text: `< ${limit}`, holds: (value) => value < limit });
-const NONE = { text: 'none', holds: () => undefined };
+export const NONE = { text: 'none', holds: () => undefined };
 
 const rowOf = ({ loads, parts = [] }, shape) => [...loads, ...parts].find((row) => row.shape === shape);
 /** The total number of errors. A load lists its errors by error code, and a part lists them by round. */
@@ -125,16 +125,16 @@ const TARGETS = [
   ['memory per key of 64 B with 256 B, bytes', atMost(1024), event('memory', 'bytes per key')],
 ];
 
-/**
- * Returns a line for each target that the report has figures for. A target counts as missed if any of its operations
- * failed, however fast they were.
- */
+/** Returns a line for each target that the report has figures for. */
 export function compareWithTargets(report) {
-  return TARGETS.flatMap(([measure, { text, holds }, read]) => {
+  return TARGETS.flatMap(([measure, target, read]) => {
     const found = read(report);
-    if (found === undefined) return [];
-    const { errors = 0, ...figures } = found;
-    const line = { measure, ...figures, target: text, reached: holds(found.measured) };
-    return [errors === 0 ? line : { ...line, reached: false, errors }];
+    return found === undefined ? [] : [targetLine(measure, target, found)];
   });
+}
+
+/** Puts a figure beside its target, which counts as missed if any operation failed, however fast they were. */
+export function targetLine(measure, { text, holds }, { errors = 0, ...figures }) {
+  const line = { measure, ...figures, target: text, reached: holds(figures.measured) };
+  return errors === 0 ? line : { ...line, reached: false, errors };
 }

@@ -47,6 +47,15 @@ export function machineSeconds() {
 
 /** Memory that a process has in RAM, in bytes. */
 export function residentBytes(pid) {
-  const [, kib] = /VmRSS:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
+  return bytesInStatus(pid, 'VmRSS');
+}
+
+/** The most memory that a process has had in RAM since its start, in bytes. */
+export function peakResidentBytes(pid) {
+  return bytesInStatus(pid, 'VmHWM');
+}
+
+function bytesInStatus(pid, field) {
+  const [, kib] = new RegExp(`${field}:\\s+(\\d+) kB`).exec(readFileSync(`/proc/${pid}/status`, 'utf8'));
   return Number(kib) * 1024;
 }

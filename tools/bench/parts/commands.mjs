@@ -14,7 +14,7 @@ const SEAWORTHY = { name: 'seaworthy' };
 /** A command is short, so it is run this often in each round. */
 const RUNS = 3;
 
-const bin = (path) => fileURLToPath(new URL(`../../../packages/${path}`, import.meta.url));
+export const bin = (path) => fileURLToPath(new URL(`../../../packages/${path}`, import.meta.url));
 
 /** Milliseconds from the start of a process to its successful end. */
 export async function timeCommand(program, args) {
