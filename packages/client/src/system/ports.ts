@@ -63,8 +63,8 @@ export interface JsonRequest {
    * balancer. The connection is closed when the signal is aborted. If undefined, the request gets its own connection.
    */
   readonly connection?: AbortSignal | undefined;
-  /** @internal The size of the largest response, if that is more than 1 MiB. */
-  readonly maxBytes?: number | undefined;
+  /** @internal Asks for bytes in place of JSON, and accepts this many. */
+  readonly maxRawBytes?: number | undefined;
 }
 
 /** A server's response, successful or not. */
@@ -72,6 +72,8 @@ export interface JsonAnswer {
   readonly status: number;
   /** Undefined if the body is not JSON. */
   readonly body: unknown;
+  /** @internal The body, if the request asked for bytes and got them. */
+  readonly raw?: Uint8Array;
 }
 
 /**

@@ -1,8 +1,7 @@
 import type { BackupHeader } from '../../backup/backup-types.ts';
 import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import { tooOld } from '../http/error-response.ts';
-import type { JsonCallOptions, JsonApi, JsonCall } from '../http/json-api.ts';
-import type { JsonFields } from '../http/json-fields.ts';
+import type { JsonCallOptions, JsonApi, JsonCall, JsonResponse } from '../http/json-api.ts';
 import type { StickyConnection } from '../http/sticky-connection.ts';
 
 export type Source = NonNullable<BackupHeader['source']>;
@@ -14,6 +13,7 @@ export type Begun = Omit<BackupHeader, 'salt'> & { readonly source: Source };
 const PIECE_MS = 30_000;
 /** How long a server may take to begin a backup before the client tries another one. */
 const BEGIN_MS = 5_000;
+const MAX_PIECE_BYTES = 1_048_576;
 const NOT_FOUND = 404;
 const MISDIRECTED = 421;
 /**
@@ -88,12 +88,14 @@ export class BackupCalls {
   }
 
   /** Reads the chunk with this number; null past the end. */
-  async read(source: Source, number: number): Promise<Buffer | null> {
-    const answer = await this.#requestFromHolder(
+  async read(source: Source, number: number): Promise<Uint8Array | null> {
+    const { answer, raw } = await this.#requestFromHolder(
       source,
-      { method: 'GET', path: `backups/${source.id}/${number}` },
+      { method: 'GET', path: `backups/${source.id}/${number}`, maxRawBytes: MAX_PIECE_BYTES },
       this.#options,
     );
+    if (raw !== undefined) return raw.length === 0 ? null : raw;
+    // A server that has not been upgraded yet answers with JSON.
     return answer.flag('isLast') ? null : Buffer.from(answer.text('data'), 'base64');
   }
 
@@ -137,13 +139,13 @@ export class BackupCalls {
     { endpoint }: Source,
     call: JsonCall,
     limits: JsonCallOptions,
-  ): Promise<JsonFields> {
+  ): Promise<JsonResponse> {
     const options = { ...limits, attemptMs: limits.timeoutMs ?? PIECE_MS, connection: this.#connection };
     const expected = [NOT_FOUND, MISDIRECTED];
     for (let misses = 1; misses <= MAX_MISSES; misses++) {
-      const { status, answer } = await this.#api.request({ ...call, expected }, options, [endpoint]);
-      if (!expected.includes(status)) return answer;
-      if (status === NOT_FOUND) break;
+      const response = await this.#api.request({ ...call, expected }, options, [endpoint]);
+      if (!expected.includes(response.status)) return response;
+      if (response.status === NOT_FOUND) break;
       this.#connection.close();
       if (misses % MISSES_PER_PAUSE === 0) await this.#api.pause(options);
     }

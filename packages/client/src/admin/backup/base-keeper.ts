@@ -8,8 +8,10 @@ import { BackupCalls, type Begun } from './backup-calls.ts';
 import { LogCalls } from './log-calls.ts';
 import { uploadBackup } from './upload-backup.ts';
 
-/** A small store would otherwise get a new base every few entries. Replaying this much takes about a second. */
-const MIN_LOG_BYTES = 64 * 1_048_576;
+/** A small store would otherwise get a new base every few entries. */
+const MIN_LOG_BYTES = 16 * 1_048_576;
+/** Under full load, the log outweighs a base within seconds, and bases would double the cost of an archive. */
+const MIN_SECONDS = 60;
 
 export interface BaseKeeperOptions {
   readonly api: () => JsonApi;
@@ -41,7 +43,7 @@ export class BaseKeeper {
     const { base, dueAtWeight } = this.#newest;
     // Nothing can expire until there is a later base, however slowly the log grows.
     const isOld = head.last > base.index && (now - base.second) * 1_000 >= this.#options.retainMs;
-    return isOld || head.weight >= dueAtWeight;
+    return isOld || (head.weight >= dueAtWeight && Math.abs(now - base.second) >= MIN_SECONDS);
   }
 
   /** Takes a base and returns it, unless the archive turns out to have one that will do. */

@@ -1,10 +1,11 @@
 import { isSeaworthyError } from '../../errors.ts';
 import type { Endpoint } from '../../system/endpoint.ts';
-import type { JsonApi, JsonCallOptions } from '../http/json-api.ts';
-import type { JsonFields } from '../http/json-fields.ts';
+import { parseJson } from '../../system/json-body.ts';
+import type { JsonApi, JsonCallOptions, JsonResponse } from '../http/json-api.ts';
+import { JsonFields } from '../http/json-fields.ts';
 import { StickyConnection } from '../http/sticky-connection.ts';
 
-/** One entry may be as large as the largest request that a server can be told to accept, and base64 adds a third. */
+/** One entry may be as large as the largest request that a server can be told to accept. */
 const MAX_PAGE_BYTES = 128 * 1_048_576;
 /** How long a server may take before the next one is asked. It grows on a link that is too slow for that. */
 const ATTEMPT_MS = { least: 2_000, most: 60_000 } as const;
@@ -13,7 +14,7 @@ const ATTEMPTS = 4;
 /** How often the servers are asked for entries that one of them lacks. A load balancer may pick the same one again. */
 const SEARCHES = 12;
 
-/** An answer of `POST /v1/archive/entries`, whose OpenAPI description explains the fields. */
+/** An answer of `POST /v1/archive/entries`, whose fields the server's `log-feed.ts` explains. */
 export interface LogPage {
   readonly cluster: string;
   readonly identity: string;
@@ -92,13 +93,17 @@ export class LogCalls {
   ): Promise<LogPage> {
     const query = Object.entries(request).map(([name, value]) => `${name}=${String(value)}`);
     const path = `archive/entries?${query.join('&')}`;
-    const call = { method: 'POST', path, isIdempotent: true, maxBytes: MAX_PAGE_BYTES } as const;
+    const call = { method: 'POST', path, isIdempotent: true, maxRawBytes: MAX_PAGE_BYTES } as const;
     const options = { ...limits, signal: this.#signal, connection: this.#connection };
-    return pageIn((await this.#api().request(call, options, endpoints)).answer);
+    return pageIn(await this.#api().request(call, options, endpoints));
   }
 }
 
-function pageIn(answer: JsonFields): LogPage {
+/** A page is a line of JSON, followed by the entries. */
+function pageIn({ endpoint, raw = new Uint8Array(0) }: JsonResponse): LogPage {
+  const bytes = Buffer.from(raw.buffer, raw.byteOffset, raw.length);
+  const end = bytes.indexOf('\n') + 1;
+  const answer = new JsonFields(endpoint, 'the page', parseJson(bytes.toString('utf8', 0, end)));
   const entries = answer.objectOrNull('entries', 'the entries');
   return {
     cluster: answer.text('cluster'),
@@ -118,7 +123,7 @@ function pageIn(answer: JsonFields): LogPage {
       times: entries
         .objects('times', 'a time')
         .map((time) => ({ count: time.whole('count'), second: time.whole('second') })),
-      data: Buffer.from(entries.text('data'), 'base64'),
+      data: bytes.subarray(end),
     },
   };
 }

@@ -16,7 +16,7 @@ export interface Upload {
 /** Streams a backup from a server into an object store. It needs no disk, and memory for only a few pieces. */
 export async function uploadBackup(calls: BackupCalls, upload: Upload): Promise<BackupHeader> {
   const begun = await calls.begin(upload.serializable);
-  async function* pieces(): AsyncIterable<Buffer> {
+  async function* pieces(): AsyncIterable<Uint8Array> {
     for (let [number, bytes] = [0, 0]; ; number++) {
       const piece = await calls.read(begun.source, number);
       if (piece === null) return;

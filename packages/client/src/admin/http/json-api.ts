@@ -31,6 +31,8 @@ export interface JsonResponse {
   readonly endpoint: Endpoint;
   readonly status: number;
   readonly answer: JsonFields;
+  /** The body, if the call asked for bytes and got them. */
+  readonly raw?: Uint8Array | undefined;
 }
 
 const STATUS: JsonCall = { method: 'GET', path: 'status' };
@@ -134,9 +136,9 @@ export class JsonApi {
       const isLost = error instanceof SeaworthyError && error.code === 'unavailable' && !wasRefused(error);
       throw isRepeatable(call) || !isLost ? error : indeterminate(error);
     });
-    const { status, body } = answer;
+    const { status, body, raw } = answer;
     if (status < 300 || call.expected?.includes(status) === true)
-      return { endpoint, status, answer: new JsonFields(endpoint, 'the answer', body) };
+      return { endpoint, status, answer: new JsonFields(endpoint, 'the answer', body), raw };
     const refusal = errorOf(endpoint, answer, this.#feature);
     throw isRepeatable(call) || isDefinite(answer) ? refusal : indeterminate(refusal);
   }

@@ -6,8 +6,8 @@ import type { StickyConnection } from './sticky-connection.ts';
 /** A request to the HTTP API. `path` follows `/v1/`, unless it begins with a slash. */
 export interface HttpRequest extends Pick<JsonRequest, 'method' | 'body'> {
   readonly path: string;
-  /** Default: 1 MiB. */
-  readonly maxBytes?: number;
+  /** Asks for bytes in place of JSON, and accepts this many. */
+  readonly maxRawBytes?: number;
 }
 
 export interface SendOptions extends Omit<TimeLimit, 'clock'> {
@@ -19,11 +19,11 @@ export interface SendOptions extends Omit<TimeLimit, 'clock'> {
 export function send(
   { clock, requestJson }: ClientPorts,
   endpoint: Endpoint,
-  { method, path, body, maxBytes }: HttpRequest,
+  { method, path, body, maxRawBytes }: HttpRequest,
   { timeoutMs, signals, connection }: SendOptions,
 ): Promise<JsonAnswer> {
   const url = path.startsWith('/') ? `${endpoint}${path}` : `${endpoint}/v1/${path}`;
   return withTimeout(endpoint, { clock, timeoutMs, signals }, (signal) =>
-    requestJson({ method, url, body, maxBytes, connection: connection?.signal }, signal),
+    requestJson({ method, url, body, maxRawBytes, connection: connection?.signal }, signal),
   );
 }

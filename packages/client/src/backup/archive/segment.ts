@@ -67,12 +67,16 @@ export interface Segment {
 /** An archive cannot be used with this key, or by this release. Unlike damage, that concerns all its objects. */
 export class UnreadableArchiveError extends BackupError {}
 
-/** @internal Encodes log entries. Null stands for an entry of Raft itself, which the store does not apply. */
-export function encodeEntries(commands: readonly (Uint8Array | null)[]): Buffer {
+/** @internal Encodes log entries behind `head`. Null stands for an entry of Raft itself, which the store does not apply. */
+export function encodeEntries(
+  head: Uint8Array,
+  commands: readonly (Uint8Array | null)[],
+): Buffer<ArrayBuffer> {
   const data = Buffer.allocUnsafe(
-    commands.reduce((sum, each) => sum + LENGTH_BYTES + (each?.length ?? 0), 0),
+    commands.reduce((sum, each) => sum + LENGTH_BYTES + (each?.length ?? 0), head.length),
   );
-  let at = 0;
+  data.set(head);
+  let at = head.length;
   for (const command of commands) {
     at = data.writeUInt32LE(command?.length ?? 0, at);
     if (command !== null) data.set(command, at);

@@ -8,8 +8,10 @@ import { connectOptions } from './connect-options.ts';
 import { explainTls } from './explain-tls.ts';
 import { tlsOptionsOf } from './tls-options.ts';
 
+const RAW = 'application/octet-stream';
+
 /**
- * Sends requests over HTTP; follows no redirects and by default reads no more than 1 MiB. Unlike `fetch`, it
+ * Sends requests over HTTP; follows no redirects and reads no more than 1 MiB of JSON. Unlike `fetch`, it
  * blocks no ports.
  */
 export function jsonRequests(security: Security): RequestJson {
@@ -29,12 +31,15 @@ export function jsonRequests(security: Security): RequestJson {
   return async (request, signal) => {
     const options = { ...optionsFor(request.url, signal), ...tls, signal, agent: agentOf(request) };
     const response = await respond(request, security, options);
-    return { status: response.statusCode ?? 0, body: parseJson(await readText(response, request.maxBytes)) };
+    const status = response.statusCode ?? 0;
+    if (request.maxRawBytes !== undefined && response.headers['content-type'] === RAW)
+      return { status, body: undefined, raw: await readBody(response, request.maxRawBytes) };
+    return { status, body: parseJson(new TextDecoder().decode(await readBody(response, MAX_JSON_BYTES))) };
   };
 }
 
 function respond(
-  { method, url, body }: JsonRequest,
+  { method, url, body, maxRawBytes }: JsonRequest,
   security: Security,
   options: RequestOptions,
 ): Promise<IncomingMessage> {
@@ -42,7 +47,7 @@ function respond(
   const text = body === undefined ? undefined : JSON.stringify(body);
   const headers = {
     ...security.headers,
-    accept: 'application/json',
+    accept: maxRawBytes === undefined ? 'application/json' : RAW,
     ...(text === undefined
       ? {}
       : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(text) }),
@@ -54,7 +59,7 @@ function respond(
   });
 }
 
-async function readText(response: IncomingMessage, maxBytes = MAX_JSON_BYTES): Promise<string> {
+async function readBody(response: IncomingMessage, maxBytes: number): Promise<Buffer> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
   for await (const chunk of response as AsyncIterable<Uint8Array>) {
@@ -62,5 +67,5 @@ async function readText(response: IncomingMessage, maxBytes = MAX_JSON_BYTES): P
     if (bytes > maxBytes) throw new Error(`answered with more than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
-  return new TextDecoder().decode(Buffer.concat(chunks));
+  return Buffer.concat(chunks);
 }

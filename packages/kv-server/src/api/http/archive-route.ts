@@ -1,14 +1,14 @@
 import { z } from '@hono/zod-openapi';
+import { encodeEntries } from '@seaworthy/client/backup';
 
 import { archiveReport } from '../../service/archive/archive-reports.ts';
 import type { LogFeed } from '../../service/archive/log-feed.ts';
 import { checked } from '../shared/input.ts';
-import { callerIn, refused } from './dispatch.ts';
+import { callerIn, RAW, refused } from './dispatch.ts';
 import { holdForResponse } from './hold-for-response.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import type { Router } from './router.ts';
-import { ok } from './schemas.ts';
 
 const described = <Schema extends z.ZodType>(schema: Schema, description: string): Schema =>
   schema.openapi({ description });
@@ -31,33 +31,6 @@ const query = z.object({
   behindMs: described(whole.optional(), 'The archive can restore every write that is older than this.'),
 });
 
-const pageAnswer = z
-  .object({
-    cluster: z.string(),
-    identity: described(z.string(), 'Random id of the cluster, as in the list of members.'),
-    isSuccessor: described(z.boolean(), 'Whether the cluster was restored or recovered.'),
-    applied: described(z.int(), 'An index that includes every write acknowledged before the request.'),
-    revision: described(z.int(), 'The revision at `applied`.'),
-    now: described(z.int(), "The leader's time, in seconds since 1970."),
-    until: described(z.int(), 'No entry after `applied` was acknowledged before this second.'),
-    previous: described(z.string().nullable(), 'The fingerprint of the entry `after`, if it is in the log.'),
-    isCompacted: described(z.boolean(), 'Whether this server no longer has the entries that follow `after`.'),
-    entries: z
-      .object({
-        last: described(z.int(), 'The index of the last entry.'),
-        fingerprint: described(z.string(), 'The fingerprint of the last entry.'),
-        isHousekeeping: described(z.boolean(), 'Whether an idle cluster writes such entries too.'),
-        isExact: described(z.boolean(), 'If false, the entries may be older than their times say.'),
-        times: described(
-          z.array(z.object({ count: z.int(), second: z.int() })),
-          'How many entries were written in each second.',
-        ),
-        data: described(z.string(), 'The entries in the format of an archive, in base64.'),
-      })
-      .nullable(),
-  })
-  .openapi('LogPage');
-
 /** The route from which `seaworthy backup --continuous` reads the log. */
 export function addArchiveRoute(router: Router, feed: LogFeed, operations: Operations): void {
   router.add(
@@ -67,7 +40,12 @@ export function addArchiveRoute(router: Router, feed: LogFeed, operations: Opera
       summary: 'Read committed entries of the log, for an archive',
       request: { query },
       errors: ['unauthenticated', 'permission_denied', 'not_leader'],
-      responses: ok(pageAnswer, 'The entries, and the position of the log'),
+      responses: {
+        200: {
+          description: 'A line of JSON, and then the entries as bytes',
+          content: { [RAW]: { schema: z.string() } },
+        },
+      },
     },
     async (context) => {
       const { after, ...fields } = checked(query, context.req.query(), 'query');
@@ -75,13 +53,11 @@ export function addArchiveRoute(router: Router, feed: LogFeed, operations: Opera
       const cluster = (await operations.status(false))?.cluster;
       if (cluster === undefined) throw new HttpError('busy', 'this server is still recovering its data');
       const { entries, ...page } = await feed.read(callerIn(context), after, report).catch(refused);
-      if (entries === null) return Response.json({ cluster, ...page, entries });
-      // Base64 needs no escapes, so the megabytes of data are kept out of `JSON.stringify`.
-      const { data, ...about } = entries;
-      const head = JSON.stringify({ cluster, ...page, entries: about }).slice(0, -'}}'.length);
-      const body = `${head},"data":"${data.toString('base64')}"}}`;
+      const { commands = [], ...about } = entries ?? {};
+      const head = `${JSON.stringify({ cluster, ...page, entries: entries && about })}\n`;
+      const body = encodeEntries(Buffer.from(head), commands);
       holdForResponse(context, body.length);
-      return new Response(body, { headers: { 'content-type': 'application/json' } });
+      return new Response(body, { headers: { 'content-type': RAW } });
     },
   );
 }

@@ -5,8 +5,9 @@ import type { Backups } from '../../service/backups.ts';
 import type { KvService } from '../../service/kv-service.ts';
 import { VERSION } from '../../version.ts';
 import { checked } from '../shared/input.ts';
+import { prefers } from './accept.ts';
 import { doneAnswer } from './access-schemas.ts';
-import { callerIn, refused } from './dispatch.ts';
+import { callerIn, RAW, refused } from './dispatch.ts';
 import { HttpError } from './http-error.ts';
 import type { Operations } from './operations-routes.ts';
 import type { Router } from './router.ts';
@@ -106,6 +107,7 @@ export function addBackupRoutes(
       method: 'get',
       path: '/v1/backups/{id}/{number}',
       summary: 'Read a piece of a backup: the next one, or the last one again',
+      description: `With \`Accept: ${RAW}\`, the answer is the piece itself, and the final piece is empty.`,
       request: { params: z.object(parameters) },
       errors: [...DENIED, 'not_found', 'misdirected'],
       responses: ok(pieceAnswer, 'The piece'),
@@ -122,7 +124,12 @@ export function addBackupRoutes(
             details: { holder },
           },
         );
-      const data = piece === null ? '' : Buffer.from(piece.buffer, piece.byteOffset, piece.length);
+      const data =
+        piece === null
+          ? Buffer.alloc(0)
+          : Buffer.from(piece.buffer as ArrayBuffer, piece.byteOffset, piece.length);
+      if (prefers(context.req.header('accept') ?? '', RAW, 'application/json'))
+        return new Response(data, { headers: { 'content-type': RAW } });
       return Response.json({ data: data.toString('base64'), isLast: piece === null });
     },
   );

@@ -11,7 +11,6 @@
  */
 import { crc32 } from 'node:zlib';
 
-import { encodeEntries } from '@seaworthy/client/backup';
 import { logIndex, type Clock, type Entry, type NodeId } from '@seaworthy/core';
 import { z } from 'zod';
 
@@ -44,25 +43,37 @@ export const leaderTimes = z.object({
 export type TimesQuestion = z.infer<typeof timesQuestion>;
 export type LeaderTimes = z.infer<typeof leaderTimes>;
 
+/** Times are seconds since 1970, on the leader's clock. */
 export interface LogPage {
   readonly identity: string;
+  /** Whether the cluster was restored or recovered. */
   readonly isSuccessor: boolean;
+  /** An index that includes every write that was acknowledged before the request. */
   readonly applied: number;
+  /** The revision at `applied`. */
   readonly revision: number;
   readonly now: number;
+  /** No entry after `applied` was acknowledged before this second. */
   readonly until: number;
+  /** The fingerprint of the entry after which the archiver asked to read, if it is still in the log. */
   readonly previous: string | null;
+  /** Whether this node no longer has the entries that follow that one. */
   readonly isCompacted: boolean;
   readonly entries: PageEntries | null;
 }
 
 interface PageEntries {
+  /** The index and the fingerprint of the last entry. */
   readonly last: number;
   readonly fingerprint: string;
+  /** Whether an idle cluster writes such entries too. */
   readonly isHousekeeping: boolean;
+  /** If false, the entries may be older than their times say. */
   readonly isExact: boolean;
+  /** How many entries were written in each second. */
   readonly times: readonly { readonly count: number; readonly second: number }[];
-  readonly data: Buffer;
+  /** Null for an entry of Raft itself. */
+  readonly commands: readonly (Uint8Array | null)[];
 }
 
 export interface LogFeedOptions {
@@ -171,7 +182,7 @@ export class LogFeed {
         count: (covering[at + 1]?.[0] ?? last.index + 1) - index,
         second,
       })),
-      data: encodeEntries(commands),
+      commands,
     };
   }
 

@@ -62,17 +62,21 @@ describe('the archiver', () => {
     expect((await world.history('count')).lines).toHaveLength(12);
   });
 
-  it('stores an entry that is larger than a page', async () => {
+  it('stores entries that are larger than a page, and takes a base once they outweigh the old one', async () => {
     const world = await ArchivedCluster.create();
     await world.startOne();
     const archiver = await world.archiver();
     const value = 'x'.repeat(900_000);
-    for (let count = 0; count < 4; count++)
+    for (let count = 0; count < 7; count++)
       await world.kv.transaction({
         then: ['a', 'b', 'c'].map((name) => ({ put: `${name}${count}`, value })),
       });
     await archiver.round();
-    expect(Object.values(await world.keysAt('end')).filter((each) => each === value)).toHaveLength(12);
+    expect(Object.values(await world.keysAt('end')).filter((each) => each === value)).toHaveLength(21);
+    expect(await world.objects('bases')).toHaveLength(1);
+    world.second += 60;
+    await archiver.round();
+    expect(await world.objects('bases')).toHaveLength(2);
   });
 
   it('finds the entries that it lacks on every member, although they have taken snapshots', async () => {
