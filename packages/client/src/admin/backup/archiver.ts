@@ -273,10 +273,18 @@ export class Archiver {
     return { line, bases, next: new NextSegment(head) };
   }
 
-  #startTasks({ line, bases, next: { head } }: Position, now: number): void {
+  #startTasks(position: Position, now: number): void {
+    const { line, bases } = position;
+    const { head } = position.next;
     const { archive, retainMs, wallNow, signal, onEvent } = this.#options;
-    if (bases.isDue(head, now))
+    if (bases.hasWork(head, now))
       this.#base.start(async () => {
+        // While the cluster is idle, no write would notice that the archive's end is gone.
+        const end = await line.segment(head.number);
+        if ('damage' in end) {
+          if (this.#position === position) this.#position = null;
+          return onEvent({ type: 'damage', damage: end.damage });
+        }
         const base = await bases.take(head, now);
         if (base !== null) onEvent({ type: 'base', line: line.location, revision: base.revision });
       });

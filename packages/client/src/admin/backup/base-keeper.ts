@@ -1,3 +1,5 @@
+import { isDeepStrictEqual } from 'node:util';
+
 import type { Archive } from '../../backup/archive/archive.ts';
 import type { Base, Line } from '../../backup/archive/line.ts';
 import type { SegmentHeader } from '../../backup/archive/segment.ts';
@@ -13,6 +15,9 @@ const MIN_LOG_BYTES = 16 * 1_048_576;
 /** Under full load, the log outweighs a base within seconds, and bases would double the cost of an archive. */
 const MIN_SECONDS = 60;
 
+/** How often an archiver makes sure that the objects on which it relies have not been deleted. */
+const CHECK_SECONDS = 60;
+
 export interface BaseKeeperOptions {
   readonly api: () => JsonApi;
   readonly archive: Archive;
@@ -26,6 +31,7 @@ export class BaseKeeper {
   readonly #line: Line;
   readonly #options: BaseKeeperOptions;
   #newest: { readonly base: Base; readonly dueAtWeight: number } | null = null;
+  #checkedAt = -Infinity;
 
   constructor(line: Line, options: BaseKeeperOptions) {
     this.#line = line;
@@ -37,8 +43,12 @@ export class BaseKeeper {
     return this.#newest !== null && this.#newest.base.index >= head.run.since;
   }
 
-  /** `now` is the leader's time in seconds. */
-  isDue(head: SegmentHeader, now: number): boolean {
+  /** Whether {@link take} has something to do. `now` is the leader's time in seconds. */
+  hasWork(head: SegmentHeader, now: number): boolean {
+    return Math.abs(now - this.#checkedAt) >= CHECK_SECONDS || this.#isDue(head, now);
+  }
+
+  #isDue(head: SegmentHeader, now: number): boolean {
     if (this.#newest === null || !this.covers(head)) return true;
     const { base, dueAtWeight } = this.#newest;
     // Nothing can expire until there is a later base, however slowly the log grows.
@@ -49,7 +59,8 @@ export class BaseKeeper {
   /** Takes a base and returns it, unless the archive turns out to have one that will do. */
   async take(head: SegmentHeader, now: number): Promise<Base | null> {
     await this.#findNewest();
-    if (!this.isDue(head, now)) return null;
+    this.#checkedAt = now;
+    if (!this.#isDue(head, now)) return null;
     const base = await this.#upload(head);
     await this.#findNewest();
     return base;
@@ -57,6 +68,7 @@ export class BaseKeeper {
 
   async #findNewest(): Promise<void> {
     const base = (await this.#line.bases()).at(-1);
+    if (base !== undefined && isDeepStrictEqual(base, this.#newest?.base)) return;
     const object =
       base === undefined ? null : await this.#options.archive.store.open(this.#line.baseName(base));
     await object?.close();

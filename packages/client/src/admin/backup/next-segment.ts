@@ -44,10 +44,10 @@ export class NextSegment {
   }
 
   /** Whether the page is from the log that this segment continues, and not from a copy of the cluster's older disks. */
-  isContinuedBy({ identity, applied, previous }: LogPage): boolean {
-    const { last, fingerprint } = this.#state;
+  isContinuedBy({ identity, applied, revision, previous }: LogPage): boolean {
+    const { last, fingerprint, reached } = this.#state;
     const isSameEntry = previous === null || fingerprint === null || previous === fingerprint;
-    return identity === this.head.identity && applied >= last && isSameEntry;
+    return identity === this.head.identity && applied >= last && revision >= reached.revision && isSameEntry;
   }
 
   addEntries({ last, fingerprint, isHousekeeping, isExact, times, data }: PageEntries): void {
@@ -95,9 +95,10 @@ export function firstOfLog(
   number: number,
   { isSuccessor, weight }: Pick<SegmentHeader, 'isSuccessor' | 'weight'>,
 ): SegmentHeader {
-  const { cluster, identity, applied, revision, now, until } = page;
+  const { cluster, identity, applied, revision, now, until, isCompacted, previous } = page;
+  const fingerprint = isCompacted ? null : previous;
   const run: Run = { first: number, cause: number === 0 ? 'start' : 'gap', from: now + 1, since: applied };
-  const position = { after: applied, last: applied, fingerprint: null, times: [], until };
+  const position = { after: applied, last: applied, fingerprint, times: [], until };
   return {
     cluster,
     identity,

@@ -48,7 +48,7 @@ export interface SegmentHeader {
   /** The segment has the entries with an index above `after`, up to `last`. */
   readonly after: number;
   readonly last: number;
-  /** Recognises the entry at `last` in the cluster's log. Null after a gap. */
+  /** Recognises the entry at `last` in the cluster's log. Null if that entry was compacted. */
   readonly fingerprint: string | null;
   readonly times: readonly TimeSpan[];
   /** No later entry of the run was written before this second. */

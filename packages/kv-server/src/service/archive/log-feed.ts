@@ -55,7 +55,7 @@ export interface LogPage {
   readonly now: number;
   /** No entry after `applied` was acknowledged before this second. */
   readonly until: number;
-  /** The fingerprint of the entry after which the archiver asked to read, if it is still in the log. */
+  /** The fingerprint of the entry after which the archiver asked to read, or else of `applied`, if it is still in the log. */
   readonly previous: string | null;
   /** Whether this node no longer has the entries that follow that one. */
   readonly isCompacted: boolean;
@@ -135,7 +135,7 @@ export class LogFeed {
     return { nowMs, marks: log.times.from(from, MAX_MARKS, now), next };
   }
 
-  async #page(after: number | undefined, beganAt: number): Promise<LogPage> {
+  async #page(asked: number | undefined, beganAt: number): Promise<LogPage> {
     const { clock, machine, member, askLeader } = this.#options;
     const joined = member();
     if (joined === null) return await busy('this server is still recovering its data');
@@ -144,7 +144,8 @@ export class LogFeed {
     if (leader === null) return await busy('the cluster is electing a leader');
     const { revision, floor, lastIndex } = machine;
     const applied = Math.max(appliedByNode, lastIndex);
-    const question = { from: (after ?? applied) + 1, applied };
+    const after = asked ?? applied;
+    const question = { from: after + 1, applied };
     const { nowMs, marks, next } =
       leader === id
         ? this.times(log, question)
@@ -154,11 +155,9 @@ export class LogFeed {
     // A write that `applied` lacks was either appended already, or was acknowledged after this request began.
     const until = Math.min(next ?? Infinity, secondOf(nowMs - (clock.monotonicNow() - beganAt)));
     const position = { identity, isSuccessor: floor > 0, applied, revision, now: secondOf(nowMs), until };
-    if (after === undefined || after > applied)
-      return { ...position, previous: null, isCompacted: false, entries: null };
     await log.written();
-    const previous = await this.#fingerprintAt(log, after);
-    if (after === applied) return { ...position, previous, isCompacted: false, entries: null };
+    const previous = after > applied ? null : await this.#fingerprintAt(log, after);
+    if (after >= applied) return { ...position, previous, isCompacted: false, entries: null };
     const through = Math.min(applied, lastInOrder(marks));
     const read = await log.read(logIndex(after + 1), logIndex(through), PAGE_BYTES);
     return {

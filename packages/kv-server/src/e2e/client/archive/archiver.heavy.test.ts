@@ -131,6 +131,21 @@ describe('the archiver', () => {
     expect(await world.keysAt('end')).toEqual({ k: '1' });
   });
 
+  it.each(['', 'line-1/bases'])(
+    'notices within a minute that "%s" was deleted from an idle archive',
+    async (folder) => {
+      const world = await ArchivedCluster.create();
+      await world.startOne();
+      await world.kv.put('k', '1');
+      const archiver = await world.archiver();
+      await rm(join(world.location, folder), { recursive: true });
+      world.second += 60;
+      await archiver.round();
+      await archiver.round();
+      expect(await world.keysAt('end')).toEqual({ k: '1' });
+    },
+  );
+
   it('needs the role root', async () => {
     const world = await ArchivedCluster.create();
     const server = await world.startOne('n1', { secret: SECRET });
