@@ -37,6 +37,7 @@ export const SHORT_CASES: Readonly<Record<string, ShortCase>> = {
     kind: 'package',
     needs: ['mariadbd', 'mariadb'],
   },
+  'tools:archive': { args: '--short', prints: /^The archive in minio is VALID/m, needs: ['minio', 'curl'] },
   'tools:bench': { args: 'check --short --against .. --only quiet', prints: /one put after another/ },
   // This program downloads the image's version of Node.js from the registry. Its load has a fixed size, so it takes
   // longer on a busy machine.
