@@ -35,10 +35,7 @@ export class ArchiverProcess {
     this.#logFile = logFile;
   }
 
-  /**
-   * Resolves once the process has read the archive, and turns to the nodes. Its output would not show that, because an
-   * archiver prints nothing while another one stores each segment first.
-   */
+  /** Resolves once the process has read the archive and turns to the nodes, so that a fault may hit it as it catches up. */
   async start(): Promise<void> {
     const attempts = (): number => sum(this.toNodes.map((link) => link.attempts));
     const before = attempts();

@@ -52,10 +52,10 @@ export async function checkArchive(
   const revisions = await sample(shuffle(past.revisions, random), size.revisions, (revision) =>
     checkRestore(commands, revision, past.keysAt(revision), isInGap(revision)),
   );
-  const end = await checkRestore(commands, 'end', past.keysAt(past.revisions.at(-1) ?? 0), false);
-  const seconds = await sample(shuffle(past.seconds, random), size.seconds, (second) =>
-    checkSecond(commands, past, second),
-  );
+  const [end, seconds] = await Promise.all([
+    checkRestore(commands, 'end', past.keysAt(past.revisions.at(-1) ?? 0), false),
+    sample(shuffle(past.seconds, random), size.seconds, (second) => checkSecond(commands, past, second)),
+  ]);
 
   const count = (results: readonly Result[], wanted: Result): number =>
     results.filter((one) => one === wanted).length;

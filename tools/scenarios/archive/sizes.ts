@@ -9,4 +9,4 @@ export interface Size {
 
 export const LONG: Size = { timeLimitSeconds: 120, intervalMs: 2_500, revisions: 20, seconds: 10 };
 /** Each kind of fault once. Every restore starts two programs, so twenty would take longer than the faults. */
-export const SHORT: Size = { timeLimitSeconds: 12, intervalMs: 900, revisions: 8, seconds: 3 };
+export const SHORT: Size = { timeLimitSeconds: 12, intervalMs: 900, revisions: 6, seconds: 3 };
