@@ -29,6 +29,8 @@ const SEGMENT_BYTES = 8 * 1_048_576;
 const MAX_EXPIRY_INTERVAL_MS = 3_600_000;
 /** If another archiver is further ahead than this many segments, a listing finds the last one sooner. */
 const MAX_PROBES = 8;
+/** The leader's clock has jumped if it has moved by this much more than the time that has passed. */
+const JUMP_SECONDS = 60;
 
 export type ArchiverEvent =
   /** The archive can be restored up to this revision. Reported at the start, and after a failure or a gap. */
@@ -37,6 +39,8 @@ export type ArchiverEvent =
   | { readonly type: 'line'; readonly line: string; readonly cluster: string; readonly wentBack: boolean }
   | { readonly type: 'gap'; readonly line: string; readonly after: number; readonly before: number }
   | { readonly type: 'clock'; readonly from: number; readonly to: number }
+  /** Another cluster has started a line in this archive, although this one still runs. */
+  | { readonly type: 'shared'; readonly line: string }
   | { readonly type: 'damage'; readonly damage: string }
   | { readonly type: 'failure'; readonly error: unknown };
 
@@ -68,6 +72,10 @@ export class Archiver {
   #position: Position | null = null;
   /** The number of the newest line that the cluster's log no longer continues. */
   #abandonedLine = 0;
+  /** The newest line of another cluster that this archiver has seen, and the second at which it will answer that. */
+  #rival = { line: 0, answerAt: Infinity };
+  /** The leader's time in the last page, and the monotonic time before that page was asked for. */
+  #lastSeen: { readonly now: number; readonly askedAt: number } | null = null;
   #hasStarted = false;
   #isCurrent = false;
   /** The monotonic time before which every acknowledged write can be restored. */
@@ -123,12 +131,15 @@ export class Archiver {
       if (position.next.bytes >= SEGMENT_BYTES && !(await this.#store(position))) return false;
       const askedAt = clock.monotonicNow();
       const page = await this.#log.read(this.#requestFor(position.next, askedAt));
+      this.#noteJump(position.next, page.now, askedAt);
       const outcome = await this.#take(position, page);
       if (outcome === 'overtaken') return false;
       const { last, bytes, isIdle } = position.next;
       const isAtEnd = last >= page.applied;
       if (outcome === 'left' || (!isAtEnd && bytes < SEGMENT_BYTES)) continue;
-      if (!(isAtEnd && isIdle) && !(await this.#store(position))) return false;
+      const answersRival = page.now >= this.#rival.answerAt;
+      if (!(isAtEnd && isIdle && !answersRival) && !(await this.#store(position))) return false;
+      if (answersRival) this.#rival.answerAt = Infinity;
       this.#startTasks(position, page.now);
       if (!isAtEnd) continue;
       this.#noteComplete(position, askedAt);
@@ -173,6 +184,14 @@ export class Archiver {
     if (!(await this.#checkClock(position, page.now))) return 'overtaken';
     position.next.addEnd(page);
     return 'taken';
+  }
+
+  #noteJump(next: NextSegment, now: number, askedAt: number): void {
+    const before = this.#lastSeen;
+    this.#lastSeen = { now, askedAt };
+    if (before === null) return;
+    const passed = Math.ceil((this.#options.clock.monotonicNow() - before.askedAt) / 1_000) + 1;
+    if (now - before.now > passed + JUMP_SECONDS) next.addJump(before.now + passed + 1, now - passed - 1);
   }
 
   /** Begins a new run if the leader's clock has gone back to `second`. Returns false if another archiver was first. */
@@ -245,7 +264,7 @@ export class Archiver {
         ? await this.#begin(line, firstOfLog(later, last + 1, head))
         : null;
     }
-    const start = { isSuccessor: page.isSuccessor && !wentBack, weight: 0 };
+    const start = { isSuccessor: page.isSuccessor && !wentBack, began: page.now + 1, weight: 0 };
     const position = await this.#begin(archive.line(free), firstOfLog(page, 0, start));
     if (position !== null)
       onEvent({ type: 'line', line: position.line.location, cluster: page.cluster, wentBack });
@@ -269,7 +288,8 @@ export class Archiver {
       );
     this.#hasStarted = true;
     this.#isCurrent = false;
-    const bases = new BaseKeeper(line, { ...this.#options, api: () => this.#api });
+    const onDamage = (damage: string): void => this.#options.onEvent({ type: 'damage', damage });
+    const bases = new BaseKeeper(line, { ...this.#options, api: () => this.#api, onDamage });
     return { line, bases, next: new NextSegment(head) };
   }
 
@@ -287,11 +307,24 @@ export class Archiver {
         }
         const base = await bases.take(head, now);
         if (base !== null) onEvent({ type: 'base', line: line.location, revision: base.revision });
+        await this.#lookForRival(line, now);
       });
     this.#expiry.start(async () => {
-      const cutoff = { second: now - retainMs / 1_000, ms: wallNow() - retainMs };
-      for (const damage of await expire(archive, cutoff, signal)) onEvent({ type: 'damage', damage });
+      const retention = { retainMs, nowSecond: now, nowMs: wallNow() };
+      for (const damage of await expire(archive, retention, signal)) onEvent({ type: 'damage', damage });
     });
+  }
+
+  /**
+   * A later line normally means that this cluster has ended. If it has not, it stores a segment even while it is idle, so
+   * that a restore sees that the two clusters have run side by side, and asks which one is meant.
+   */
+  async #lookForRival(own: Line, now: number): Promise<void> {
+    const newest = (await this.#options.archive.lines()).at(-1);
+    if (newest === undefined || newest.number <= Math.max(own.number, this.#rival.line)) return;
+    // The segment must be later than the start of that line, even if the two leaders' clocks differ a little.
+    this.#rival = { line: newest.number, answerAt: now + 5 };
+    this.#options.onEvent({ type: 'shared', line: newest.location });
   }
 
   #noteComplete({ line, bases, next: { head } }: Position, askedAt: number): void {

@@ -14,9 +14,10 @@ import { uploadBackup } from './upload-backup.ts';
 const MIN_LOG_BYTES = 16 * 1_048_576;
 /** Under full load, the log outweighs a base within seconds, and bases would double the cost of an archive. */
 const MIN_SECONDS = 60;
-
 /** How often an archiver makes sure that the objects on which it relies have not been deleted. */
 const CHECK_SECONDS = 60;
+/** How often it also reads them, as it does at its start. */
+const READ_SECONDS = 86_400;
 
 export interface BaseKeeperOptions {
   readonly api: () => JsonApi;
@@ -24,6 +25,7 @@ export interface BaseKeeperOptions {
   readonly retainMs: number;
   readonly wallNow: () => number;
   readonly signal: AbortSignal;
+  readonly onDamage: (damage: string) => void;
 }
 
 /** Takes the bases of one line when they are due. */
@@ -32,6 +34,9 @@ export class BaseKeeper {
   readonly #options: BaseKeeperOptions;
   #newest: { readonly base: Base; readonly dueAtWeight: number } | null = null;
   #checkedAt = -Infinity;
+  #readAt = -Infinity;
+  /** Whether the log cannot be replayed from the newest base to its end, so that only a new base helps. */
+  #isBroken = false;
 
   constructor(line: Line, options: BaseKeeperOptions) {
     this.#line = line;
@@ -40,7 +45,7 @@ export class BaseKeeper {
 
   /** Whether a base is known from which the log can be replayed up to `head`. */
   covers(head: SegmentHeader): boolean {
-    return this.#newest !== null && this.#newest.base.index >= head.run.since;
+    return !this.#isBroken && this.#newest !== null && this.#newest.base.index >= head.run.since;
   }
 
   /** Whether {@link take} has something to do. `now` is the leader's time in seconds. */
@@ -52,22 +57,30 @@ export class BaseKeeper {
     if (this.#newest === null || !this.covers(head)) return true;
     const { base, dueAtWeight } = this.#newest;
     // Nothing can expire until there is a later base, however slowly the log grows.
-    const isOld = head.last > base.index && (now - base.second) * 1_000 >= this.#options.retainMs;
+    const isOld = head.last > base.index && Math.abs(now - base.second) * 1_000 >= this.#options.retainMs;
     return isOld || (head.weight >= dueAtWeight && Math.abs(now - base.second) >= MIN_SECONDS);
   }
 
   /** Takes a base and returns it, unless the archive turns out to have one that will do. */
   async take(head: SegmentHeader, now: number): Promise<Base | null> {
-    await this.#findNewest();
+    const newest = (await this.#line.bases()).at(-1);
+    if (Math.abs(now - this.#readAt) >= READ_SECONDS) {
+      const isOfUse = newest !== undefined && newest.index >= head.run.since;
+      const found = isOfUse ? await this.#line.findDamage(newest, head.number, head.identity) : null;
+      if (found !== null) this.#options.onDamage(`${found.damage}, so a new base is taken`);
+      this.#isBroken = found !== null;
+      this.#readAt = now;
+    }
+    await this.#use(newest);
     this.#checkedAt = now;
     if (!this.#isDue(head, now)) return null;
     const base = await this.#upload(head);
-    await this.#findNewest();
+    await this.#use(base ?? undefined);
+    this.#isBroken = false;
     return base;
   }
 
-  async #findNewest(): Promise<void> {
-    const base = (await this.#line.bases()).at(-1);
+  async #use(base: Base | undefined): Promise<void> {
     if (base !== undefined && isDeepStrictEqual(base, this.#newest?.base)) return;
     const object =
       base === undefined ? null : await this.#options.archive.store.open(this.#line.baseName(base));

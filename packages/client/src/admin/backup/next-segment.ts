@@ -11,12 +11,14 @@ export class NextSegment {
   readonly data: Buffer[] = [];
   readonly #times: TimeSpan[] = [];
   #state: Pick<SegmentHeader, 'last' | 'fingerprint' | 'until' | 'reached'>;
+  #run: Run;
   #bytes = 0;
   #isHousekeeping = true;
 
   constructor(head: SegmentHeader) {
     const { last, fingerprint, until, reached } = head;
     this.head = head;
+    this.#run = head.run;
     this.#state = { last, fingerprint, until, reached };
   }
 
@@ -64,6 +66,12 @@ export class NextSegment {
     this.#state = { ...this.#state, last, fingerprint, until };
   }
 
+  /** Records that the clock has jumped over these seconds. Only the longest jump of a run is kept. */
+  addJump(first: number, last: number): void {
+    const [oldFirst, oldLast] = this.#run.skipped ?? [0, 0];
+    if (last - first > oldLast - oldFirst) this.#run = { ...this.#run, skipped: [first, last] };
+  }
+
   /** Records what the page says about the end of the log, which this segment has reached. */
   addEnd({ applied, revision, until, previous }: LogPage): void {
     if (applied !== this.last) throw new Error(`the log ends at ${applied}, and the segment at ${this.last}`);
@@ -81,6 +89,7 @@ export class NextSegment {
     return {
       ...this.head,
       ...this.#state,
+      run: this.#run,
       number: number + 1,
       after,
       times: this.#times,
@@ -93,7 +102,7 @@ export class NextSegment {
 export function firstOfLog(
   page: LogPage,
   number: number,
-  { isSuccessor, weight }: Pick<SegmentHeader, 'isSuccessor' | 'weight'>,
+  { isSuccessor, began, weight }: Pick<SegmentHeader, 'isSuccessor' | 'began' | 'weight'>,
 ): SegmentHeader {
   const { cluster, identity, applied, revision, now, until, isCompacted, previous } = page;
   const fingerprint = isCompacted ? null : previous;
@@ -103,6 +112,7 @@ export function firstOfLog(
     cluster,
     identity,
     isSuccessor,
+    began,
     number,
     run,
     ...position,

@@ -118,6 +118,18 @@ export class Line {
     }
   }
 
+  /** Reads a base and its log up to the segment `last`, in little memory. Returns the first damage, or null. */
+  async findDamage(base: Base, last: number, identity: string): Promise<Damage | null> {
+    const read = await this.readBase(base, identity, async ({ chunks }) => {
+      while ((await chunks.next()).done !== true);
+      return { isWhole: true };
+    });
+    if ('damage' in read) return read;
+    for await (const segment of this.segments(base.segment + 1, last, identity))
+      if ('damage' in segment) return segment;
+    return null;
+  }
+
   /** Lets `use` read a base. Returns the damage if opening the base or `use` fails with a {@link BackupError}. */
   async readBase<Result extends object>(
     base: Base,

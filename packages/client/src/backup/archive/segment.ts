@@ -36,6 +36,8 @@ export interface Run {
   readonly from: number;
   /** The index after which the log is complete. A base must have reached it to be of use for this run. */
   readonly since: number;
+  /** Seconds over which the clock was seen to jump, so that it has not shown them in this run. */
+  readonly skipped?: readonly [first: number, last: number];
 }
 
 export interface SegmentHeader {
@@ -43,6 +45,8 @@ export interface SegmentHeader {
   readonly identity: string;
   /** Whether the line began with a restore or a recovery, and not with an empty cluster or with disks that went back. */
   readonly isSuccessor: boolean;
+  /** The second at which the line began. */
+  readonly began: number;
   readonly number: number;
   readonly run: Run;
   /** The segment has the entries with an index above `after`, up to `last`. */

@@ -4,14 +4,15 @@ import { basename, dirname } from 'node:path';
 import { DirectoryStore, openFile } from './directory-store.ts';
 import { ObjectStoreError, type ObjectStore, type StoredObject } from './object-store.ts';
 
-const SCHEME = /^([a-z][a-z0-9+.-]+):\/\//i;
+/** Joining paths turns `s3://` into `s3:/`. */
+const URL_LIKE = /^(?:s3:|[a-z][a-z0-9+.-]+:\/\/)/i;
 /** The key is taken as it is written, as the AWS command line does, and is not decoded like the path of a URL. */
 const S3 = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is;
 
-/** @internal Whether a location is in S3. Throws for any other URL, which would otherwise name a local directory. */
+/** @internal Whether a location is in S3. Throws for any other URL and for empty text, which would otherwise name a local directory. */
 export function isInS3(location: string): boolean {
-  if (!SCHEME.test(location)) return false;
   if (S3.test(location)) return true;
+  if (location !== '' && !URL_LIKE.test(location)) return false;
   throw new ObjectStoreError(
     'invalid_argument',
     'expected a path or s3://bucket/name. For another service that speaks S3, also set AWS_ENDPOINT_URL',
@@ -53,7 +54,8 @@ export async function openObject(location: string): Promise<StoredObject> {
   const store = await openStore(folder);
   try {
     const object = name === '' ? null : await store.open(name);
-    if (object === null) throw new ObjectStoreError('invalid_argument', `${location} does not exist`);
+    if (object === null)
+      throw new ObjectStoreError('invalid_argument', `${location} does not exist as a backup or an archive`);
     return { ...object, close: () => Promise.resolve(store.close()) };
   } catch (error) {
     store.close();

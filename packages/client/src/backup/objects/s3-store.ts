@@ -26,6 +26,7 @@ const CONNECT_MS = 5_000;
 /** A request fails once its connection has been silent for this long, so that a slow link still works. */
 const SILENT_MS = 20_000;
 const DOWNLOAD_ATTEMPTS = 3;
+const FORBIDDEN = 403;
 const NOT_FOUND = 404;
 const PRECONDITION_FAILED = 412;
 /** A timeout, a conflict with a concurrent write, and throttling. */
@@ -202,23 +203,34 @@ class S3Store implements ObjectStore {
       // Each request gets a signal of its own, because Node.js warns of many listeners on one.
       return await run({ abortSignal: AbortSignal.any([this.#closed.signal]) });
     } catch (cause) {
-      const status = statusOf(cause);
-      const { name: kind = '', code = '' } = cause as NodeJS.ErrnoException;
-      const lacksCredentials = kind === 'CredentialsProviderError';
-      const isRefusal = status === NOT_IMPLEMENTED || (status >= 300 && status < 500 && !PASSING.has(status));
-      const why = lacksCredentials
-        ? 'no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
-        : `${messageOf(cause) || code}${status >= 300 ? ` (status ${status}, ${kind})` : ''}`;
+      const { isMistake, why } = explain(cause);
       const message = `cannot ${verb} ${this.locate(name)}: ${why}`;
-      throw new ObjectStoreError(
-        isRefusal || lacksCredentials ? 'invalid_argument' : 'unavailable',
-        message,
-        {
-          cause,
-        },
-      );
+      throw new ObjectStoreError(isMistake ? 'invalid_argument' : 'unavailable', message, { cause });
     }
   }
+}
+
+/** Says what an error of the SDK means, and whether repeating the request would be useless. */
+function explain(error: unknown): { readonly isMistake: boolean; readonly why: string } {
+  const status = statusOf(error);
+  const { name = '', code = '' } = error as NodeJS.ErrnoException;
+  if (name === 'CredentialsProviderError')
+    return {
+      isMistake: true,
+      why: 'no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+    };
+  if (code === 'ERR_INVALID_URL')
+    return { isMistake: true, why: 'expected AWS_ENDPOINT_URL to begin with https:// or http://' };
+  // The answer to a HEAD request has no body that could say more.
+  if (status === FORBIDDEN && name === 'Unknown')
+    return {
+      isMistake: true,
+      why: 'access is denied; check the AWS credentials and their rights (status 403)',
+    };
+  return {
+    isMistake: status === NOT_IMPLEMENTED || (status >= 300 && status < 500 && !PASSING.has(status)),
+    why: `${messageOf(error) || code}${status >= 300 ? ` (status ${status}, ${name})` : ''}`,
+  };
 }
 
 /** Cuts the bytes into whole parts, followed by a shorter one, which may be empty. */

@@ -76,7 +76,7 @@ function eventPrinter(context: CommandContext): (event: ArchiverEvent) => void {
     if (text === last.text && now - last.at < REPEAT_MS) return;
     last = { text, at: now };
     const time = timeText(Math.floor(Date.now() / 1_000));
-    const isWarning = ['gap', 'clock', 'damage', 'failure'].includes(event.type);
+    const isWarning = ['gap', 'clock', 'shared', 'damage', 'failure'].includes(event.type);
     const fields = event.type === 'failure' ? { type: event.type } : event;
     printer[isWarning ? 'remark' : 'result'](`${time} ${text}`, { time, ...fields, message: text });
   };
@@ -96,6 +96,8 @@ function textOf(event: ArchiverEvent): string {
       return `warning: the cluster has compacted entries that the archive lacks, so there is a gap between the revisions ${event.after} and ${event.before}`;
     case 'clock':
       return `warning: the leader's clock went back from ${timeText(event.from)} to ${timeText(event.to)}`;
+    case 'shared':
+      return `warning: another cluster has started ${event.line}; give each cluster an archive of its own`;
     case 'damage':
       return `warning: ${event.damage}`;
     case 'failure':

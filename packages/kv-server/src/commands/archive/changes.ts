@@ -1,3 +1,5 @@
+import { hash } from 'node:crypto';
+
 import type { Outline } from '@seaworthy/client/backup';
 import type { KeyItem } from '@seaworthy/client/wire';
 
@@ -33,8 +35,8 @@ export interface ChangeListener {
 export class ChangeFinder {
   readonly #filter: KeyFilter;
   readonly #listener: ChangeListener;
-  /** The revision of each existing key, so that a base after a gap shows only what differs. */
-  readonly #known = new Map<string, number>();
+  /** A digest of each existing key, so that a base after a gap, or in the next line, shows only what differs. */
+  readonly #known = new Map<string, string>();
 
   constructor(filter: KeyFilter, listener: ChangeListener) {
     this.#filter = filter;
@@ -65,7 +67,8 @@ export class ChangeFinder {
     const items = itemsIn(store, this.#filter).sort((one, other) => one.modRevision - other.modRevision);
     for (const { key, value, modRevision: revision } of items) {
       gone.delete(nameOf(key));
-      if (this.#known.get(nameOf(key)) !== revision) this.#report({ key, value, revision, ...seen });
+      if (this.#known.get(nameOf(key)) !== digestOf(revision, value))
+        this.#report({ key, value, revision, ...seen });
     }
     for (const name of gone)
       this.#report({ key: Buffer.from(name, 'latin1'), value: null, revision: null, ...seen });
@@ -98,7 +101,7 @@ export class ChangeFinder {
   #report(change: Change): void {
     const { key, value, revision } = change;
     if (value === null || revision === null) this.#known.delete(nameOf(key));
-    else this.#known.set(nameOf(key), revision);
+    else this.#known.set(nameOf(key), digestOf(revision, value));
     this.#listener.onChange(change);
   }
 }
@@ -113,6 +116,11 @@ export function itemsIn(store: KeyValueStore, filter: KeyFilter): KeyItem[] {
     if (item !== null && item.version > 0) items.push(item);
   }
   return items.sort((one, other) => Buffer.compare(one.key, other.key));
+}
+
+/** Two clusters may have different values at the same revision. */
+function digestOf(revision: number, value: Uint8Array): string {
+  return `${revision} ${hash('sha256', value, 'base64')}`;
 }
 
 function nameOf(key: Uint8Array): string {

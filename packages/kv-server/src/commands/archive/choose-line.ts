@@ -20,15 +20,25 @@ export function chooseLine(all: readonly (Outline | LostLine)[], point: Point): 
   if ('damage' in newest && (all.length === 1 || point === 'end')) throw new BackupError(newest.damage);
   if (all.length === 1) return newest as Outline;
   if (point === 'end') {
-    if (replacesOthers(newest as Outline, intact)) return newest as Outline;
+    const { head } = newest as Outline;
+    if (head.isSuccessor && intact.slice(0, -1).every((other) => other.head.until <= head.began))
+      return newest as Outline;
     throw ambiguous('the newest line is not from a restore that has replaced the earlier clusters', intact);
   }
   const fitting = intact.filter((outline) =>
     stretchesOf(outline).some((stretch) => includes(stretch, point)),
   );
-  if (fitting.length > 1) throw ambiguous(`several clusters have had ${describePoint(point)}`, fitting);
-  if (fitting[0] === undefined) throw outside(point, intact);
-  return fitting[0];
+  const [only] = fitting;
+  // A line that ends before a time may be idle. It has ended only if a later cluster has taken its place.
+  const isOpen = (outline: Outline): boolean =>
+    outline !== only &&
+    'second' in point &&
+    outline.head.began <= point.second &&
+    !isReplaced(outline, intact, point.second);
+  if (fitting.length === 1) fitting.push(...intact.filter(isOpen));
+  if (fitting.length > 1) throw ambiguous(`several clusters may have had ${describePoint(point)}`, fitting);
+  if (only === undefined) throw outside(point, intact);
+  return only;
 }
 
 export function includes(stretch: Stretch, point: Exclude<Point, 'end'>): boolean {
@@ -37,9 +47,12 @@ export function includes(stretch: Stretch, point: Exclude<Point, 'end'>): boolea
     : stretch.firstSecond <= point.second && point.second <= stretch.lastSecond;
 }
 
-function replacesOthers(newest: Outline, all: readonly Outline[]): boolean {
-  const beganAt = newest.bases[0]?.second ?? newest.head.run.from;
-  return newest.head.isSuccessor && all.every((other) => other === newest || other.head.until <= beganAt);
+/** Whether a later line began by `second`, and this line has nothing from after that beginning. */
+function isReplaced({ line, head }: Outline, all: readonly Outline[], second: number): boolean {
+  return all.some(
+    (other) =>
+      other.line.number > line.number && head.until <= other.head.began && other.head.began <= second,
+  );
 }
 
 function ambiguous(why: string, outlines: readonly Outline[]): BackupError {

@@ -1,13 +1,13 @@
 import { readFile } from 'node:fs/promises';
 
-import { Archive, outlinesOf, timeText } from '@seaworthy/client/backup';
+import { Archive, isArchive, outlinesOf, timeText } from '@seaworthy/client/backup';
 import { describeBytes, inLine, printable, toJson } from '@seaworthy/client/internal';
 import type { Command } from 'commander';
 
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { newCommand, parse } from '../command-line.ts';
 import { EXIT } from '../exit-codes.ts';
-import { restoreExitCode, RestoreMistake } from '../restore/restore-node.ts';
+import { notAnArchive, restoreExitCode, RestoreMistake } from '../restore/restore-node.ts';
 import { explainUnreadable } from '../restore/unreadable-file.ts';
 import { ChangeFinder, itemsIn, type Change, type KeyFilter } from './changes.ts';
 import { parsePoint } from './point.ts';
@@ -48,6 +48,8 @@ export async function history(argv: readonly string[]): Promise<number> {
   try {
     const filter = filterOf(key, prefix);
     const secret = keyFile === undefined ? null : await readFile(keyFile).catch(explainUnreadable);
+    if (!(await isArchive(location).catch(explainUnreadable)))
+      throw new RestoreMistake(notAnArchive(location));
     archive = await Archive.open(location, secret);
     return await (at === undefined ? printChanges(archive, filter, json) : printState(archive, filter, at));
   } catch (error) {
@@ -129,13 +131,16 @@ function describe({ key, value, revision, from, to, by }: Change, line: number):
 async function printState(archive: Archive, filter: KeyFilter, at: string): Promise<number> {
   const point = parsePoint('--at', at);
   if (typeof point === 'object' && 'mistake' in point) throw new RestoreMistake(point.mistake);
-  const { replay, warnings } = await stateAt(archive, point);
+  const { replay, warnings, hasOtherLines } = await stateAt(archive, point);
   for (const warning of warnings) remark(warning);
-  const { machine } = replay;
+  const { machine, outline } = replay;
+  if (hasOtherLines)
+    remark(`these keys are from ${outline.line.location}, of the cluster ${outline.head.cluster}`);
   const items = itemsIn(machine.store, filter);
   const output = new Output();
   // `import` refuses empty input, because that is also what a failed command prints.
   if (items.length === 0) output.add('[]');
+  if (items.length === 0) remark('there was no such key at that point');
   for (const [position, { key, value, lease }] of items.entries()) {
     const expiry = lease === 0 ? {} : { lease, ttlMs: timeLeft(machine, lease) };
     const more = position < items.length - 1 ? { more: true } : {};

@@ -3,7 +3,9 @@ import { BackupError, stretchesOf, timeText, type Base, type Outline } from '@se
 
 import { describePoint, type Point } from './point.ts';
 
-/** A revision that can be restored, and a second near it that can be restored too. */
+const MAX_TRIALS = 8;
+
+/** A revision that a refusal may suggest, and a second near it. */
 export interface Landmark {
   readonly outline: Outline;
   readonly revision: number;
@@ -32,7 +34,7 @@ export function landmarksOf(outline: Outline): Landmark[] {
 }
 
 /** The error for a point that no stretch includes. */
-export function outside(point: Point, outlines: readonly Outline[]): BackupError {
+export function outside(point: Point, outlines: readonly Outline[]): Refusal {
   const landmarks = outlines.flatMap(landmarksOf);
   const hasBefore = landmarks.some((each) => distance(each, point) <= 0);
   const hasAfter = landmarks.some((each) => distance(each, point) > 0);
@@ -41,29 +43,60 @@ export function outside(point: Point, outlines: readonly Outline[]): BackupError
   else if (hasAfter) why = 'the archive begins later';
   else if (hasBefore && point !== 'end')
     why = `the archive ends earlier${'second' in point ? ', with the last write that it has seen' : ''}`;
-  return refusal(point, why, landmarks, outlines.length > 1);
+  return new Refusal(why, landmarks);
 }
 
-export function refusal(
+/** The reason why a point cannot be restored, and other points that probably can. */
+export class Refusal extends Error {
+  readonly landmarks: readonly Landmark[];
+
+  constructor(why: string, landmarks: readonly Landmark[]) {
+    super(why);
+    this.landmarks = landmarks;
+  }
+}
+
+/** Tries a restore. Resolves with null if it works, and otherwise with the points that its refusal suggests. */
+export type Trial = (outline: Outline, point: Point) => Promise<readonly Landmark[] | null>;
+
+/** Names the nearest points on both sides. Each is tried first, because only a replay finds the damage on its way. */
+export async function explainRefusal(
   point: Point,
-  why: string,
-  landmarks: readonly Landmark[],
-  namesLines = false,
-): BackupError {
-  const sorted = landmarks.toSorted((one, other) => distance(one, point) - distance(other, point));
-  const nearest = [
-    ['before', sorted.findLast((each) => distance(each, point) <= 0)],
-    ['after', sorted.find((each) => distance(each, point) > 0)],
-  ] as const;
-  const points = nearest.flatMap(([side, landmark]) => {
-    if (landmark === undefined) return [];
-    const { outline, revision, second, hasTime } = landmark;
-    const time = hasTime ? ` (the nearest time is ${timeText(second)})` : '';
-    return `\n  ${side} it: revision ${revision}${time}${namesLines ? `, in ${outline.line.location}` : ''}`;
-  });
-  const advice =
-    points.length === 0 ? 'No point can be restored' : 'The nearest points that can be restored are:';
-  return new BackupError(`${describePoint(point)} cannot be restored: ${why}. ${advice}${points.join('')}`);
+  refusal: Refusal,
+  trial: Trial,
+  namesLines: boolean,
+): Promise<BackupError> {
+  let points = '';
+  for (const [side, sign] of [
+    ['before', -1],
+    ['after', 1],
+  ] as const) {
+    const isOnSide = (each: Landmark): boolean => distance(each, point) > 0 === sign > 0;
+    const candidates = refusal.landmarks.filter(isOnSide);
+    const tried = new Set<string>();
+    while (candidates.length > 0 && tried.size < MAX_TRIALS) {
+      candidates.sort(
+        (one, other) =>
+          sign * (distance(one, point) - distance(other, point) || one.revision - other.revision),
+      );
+      const { outline, revision, second, hasTime } = candidates.shift() as Landmark;
+      if (tried.has(`${outline.line.number} ${revision}`)) continue;
+      tried.add(`${outline.line.number} ${revision}`);
+      const others = await trial(outline, { revision });
+      candidates.push(...(others ?? []).filter(isOnSide));
+      if (others !== null) continue;
+      const time =
+        hasTime && (await trial(outline, { second })) === null
+          ? ` (the nearest time is ${timeText(second)})`
+          : '';
+      points += `\n  ${side} it: revision ${revision}${time}${namesLines ? `, in ${outline.line.location}` : ''}`;
+      break;
+    }
+  }
+  const advice = points === '' ? 'No point can be restored' : 'The nearest points that can be restored are:';
+  return new BackupError(
+    `${describePoint(point)} cannot be restored: ${refusal.message}. ${advice}${points}`,
+  );
 }
 
 /** Negative if the landmark comes before the point. */

@@ -12,11 +12,20 @@ import {
   type Base,
   type Outline,
   type SegmentHeader,
+  type Stretch,
 } from '@seaworthy/client/backup';
 
 import { HOUSEKEEPING } from '../../machine/entries/housekeeping.ts';
 import { chooseLine, includes } from './choose-line.ts';
-import { landmarksOf, outside, refusal, startOf, type Landmark } from './nearest.ts';
+import {
+  explainRefusal,
+  landmarksOf,
+  outside,
+  Refusal,
+  startOf,
+  type Landmark,
+  type Trial,
+} from './nearest.ts';
 import type { Point } from './point.ts';
 import { Replay, type ReplayEnd } from './replay.ts';
 
@@ -32,16 +41,41 @@ type Advance = (replay: Replay) => Promise<ReplayEnd | 'late'>;
 /** Ends the state machine's work on an entry, which may hold hundreds of revisions. */
 class RevisionReached extends Error {}
 
-/** Also returns the highest revision that any cluster of the archive is known to have had. */
-export async function stateAt(archive: Archive, point: Point): Promise<State & { readonly highest: number }> {
+export interface ArchivedState extends State {
+  /** The highest revision that any cluster of the archive is known to have had. */
+  readonly highest: number;
+  /** Whether the state's line was chosen from several. */
+  readonly hasOtherLines: boolean;
+}
+
+/** Fails with a `BackupError` if the point cannot be restored. */
+export async function stateAt(archive: Archive, point: Point): Promise<ArchivedState> {
   const all = await outlinesOf(archive);
   const highest = Math.max(...all.map((each) => ('head' in each ? each.head.reached.revision : 0)));
   const named = all.filter(({ line }) => line.number === (archive.chosenLine ?? line.number));
-  const outline = chooseLine(named, point);
-  if (point === 'end') return { ...(await atEnd(outline)), highest };
-  const state = 'revision' in point ? atRevision(outline, point.revision) : atSecond(outline, point.second);
-  return { ...(await state), highest };
+  const hasOtherLines = named.length > 1;
+  try {
+    return { ...(await inLine(chooseLine(named, point), point)), highest, hasOtherLines };
+  } catch (error) {
+    throw error instanceof Refusal ? await explainRefusal(point, error, trial, hasOtherLines) : error;
+  }
 }
+
+function inLine(outline: Outline, point: Point): Promise<State> {
+  if (point === 'end') return atEnd(outline);
+  return 'revision' in point ? atRevision(outline, point.revision) : atSecond(outline, point.second);
+}
+
+const trial: Trial = async (outline, point) => {
+  try {
+    await inLine(outline, point);
+    return null;
+  } catch (error) {
+    if (error instanceof Refusal) return error.landmarks;
+    if (error instanceof BackupError) return [];
+    throw error;
+  }
+};
 
 function atEnd(outline: Outline): Promise<State> {
   return reach(outline, 'end', basesFor(outline, outline.head).toReversed(), async (replay) => {
@@ -74,7 +108,7 @@ function atRevision(outline: Outline, revision: number): Promise<State> {
 
 /** If the clock has gone back, several runs have this second. Then they must agree, or the user has to choose. */
 async function atSecond(outline: Outline, second: number): Promise<State> {
-  const stretches = stretchesOf(outline).filter((stretch) => includes(stretch, { second }));
+  const stretches = stretchesAt(outline, second);
   const revisions = new Set<number>();
   for (const [at, { run: end }] of stretches.entries()) {
     const { first, cause } = end.run;
@@ -85,10 +119,34 @@ async function atSecond(outline: Outline, second: number): Promise<State> {
     revisions.add(state.replay.machine.revision);
     if (at === stretches.length - 1 && revisions.size === 1) return state;
   }
-  if (stretches.length === 0) throw outside({ second }, [outline]);
   throw new BackupError(
-    `the leader's clock went back, so it has shown ${timeText(second)} more than once: at revision ${[...revisions].join(' and at revision ')}. Give one of these revisions instead`,
+    `the leader's clock went back, so it may have shown ${timeText(second)} more than once: at revision ${[...revisions].join(' and at revision ')}. Give one of these revisions instead`,
   );
+}
+
+/** The stretches in which the clock may have shown this second. Throws if there is none, or if one may be unknown. */
+function stretchesAt(outline: Outline, second: number): Stretch[] {
+  const all = stretchesOf(outline);
+  const including = all.filter((stretch) => includes(stretch, { second }));
+  const [first] = including;
+  if (first === undefined) throw outside({ second }, [outline]);
+  // After the clock went back, it may have reached this second again where the archive ends, or within a gap.
+  for (const [at, { run, until }] of outline.runs.entries()) {
+    const next = outline.runs[at + 1]?.run;
+    const isOpen = next === undefined || (next.cause === 'gap' && second < next.from);
+    if (run.first <= first.run.run.first || second <= until || !isOpen) continue;
+    const later = { ...outline, runs: outline.runs.slice(at) };
+    const why = "the leader's clock went back, and the archive does not reach that time again";
+    throw new Refusal(
+      why,
+      landmarksOf(later).map((landmark) => ({ ...landmark, outline })),
+    );
+  }
+  const shown = including.filter(({ run: { run } }) => {
+    const [from = Infinity, to = 0] = run.skipped ?? [];
+    return second < from || second > to;
+  });
+  return shown.length > 0 ? shown : including;
 }
 
 /** Applies the entries that were written before `second`, in the run that begins with the segment `first`. */
@@ -119,8 +177,7 @@ async function runToSecond(replay: Replay, first: number, second: number): Promi
   if (!doubt.hasCommands && doubt.revision === machine.revision) return end;
   const hasTime = (at: number): boolean =>
     stretchesOf(outline).some((each) => includes(each, { second: at }));
-  throw refusal(
-    { second },
+  throw new Refusal(
     'some writes may be from before or after it, because their leader was replaced before the archiver could ask for their times',
     [
       { outline, revision: doubt.revision, second: doubt.from, hasTime: hasTime(doubt.from) },
@@ -157,7 +214,7 @@ async function reach(
   const later = intact.bases.filter(({ index }) => failure === null || index > failure.index);
   const landmarks = failure === null ? landmarksOf(intact) : [failure.landmark];
   const why = [...warnings, ...(failure === null ? [] : [failure.why])].join('; ');
-  throw refusal(point, why, [...landmarks, ...later.map((base) => startOf(outline, base))]);
+  throw new Refusal(why, [...landmarks, ...later.map((base) => startOf(outline, base))]);
 }
 
 export function whyEnded(end: Exclude<ReplayEnd, 'stopped'>): string {

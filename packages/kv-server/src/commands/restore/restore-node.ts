@@ -85,20 +85,23 @@ async function load(options: SourceOptions): Promise<Source> {
   if (await isArchive(options.file).catch(explainUnreadable))
     return await loadArchive(options).catch(explainUnreadable);
   if (options.point !== undefined)
-    throw new RestoreMistake(
-      `--to needs an archive of \`seaworthy backup --continuous\`, and ${options.file} is none`,
-    );
+    throw new RestoreMistake(`${notAnArchive(options.file)}, which --to needs`);
   if (isInS3(options.file)) return await loadBackup(options);
   const file = await open(options.file, 'r').catch(explainUnreadable);
   try {
     if (!(await file.stat()).isFile())
       throw new RestoreMistake(
-        `${options.file} is a directory, pipe or device; expected a backup, an archive, etcd's snapshot, or its member/snap/db`,
+        `${options.file} is a directory, pipe or device; expected a backup, an archive with a folder such as line-1, etcd's snapshot, or its member/snap/db`,
       );
     return await (isBoltFile(file.fd) ? loadEtcdSnapshot(file, options) : loadBackup(options));
   } finally {
     await file.close();
   }
+}
+
+export function notAnArchive(location: string): string {
+  if (!isInS3(location) && !existsSync(location)) return `${location} does not exist; expected an archive`;
+  return `${location} has no folder such as line-1; expected an archive of \`seaworthy backup --continuous\``;
 }
 
 /** The exit code for an error of a restore; null if the error is a bug. */

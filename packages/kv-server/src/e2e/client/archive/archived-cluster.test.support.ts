@@ -31,6 +31,8 @@ interface ArchiverChoices {
   readonly retainMs?: number;
   /** The archiver's own time of day. Default: that of the servers. */
   readonly wallNow?: () => number;
+  /** Default: it passes with the time of day, and so do the pauses between the archiver's tasks. */
+  readonly monotonicNow?: () => number;
 }
 
 /** Real servers with a time of day that only the test moves, and an archive in a directory. */
@@ -94,8 +96,10 @@ export class ArchivedCluster {
       clientOptions: () => client,
       archive: await Archive.open(this.location, this.key),
       retainMs,
-      // The pauses between the archiver's tasks pass with the time of day.
-      clock: { ...systemClock, monotonicNow: () => Math.abs(this.second - START_SECOND) * 1_000 },
+      clock: {
+        ...systemClock,
+        monotonicNow: choices.monotonicNow ?? (() => Math.abs(this.second - START_SECOND) * 1_000),
+      },
       wallNow,
       signal: new AbortController().signal,
       onEvent: (event) => events.push(event),

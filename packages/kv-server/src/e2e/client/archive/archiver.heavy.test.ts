@@ -207,6 +207,27 @@ describe('retention', () => {
     expect(await world.keysAt({ revision: 1 })).toEqual({ day: '1' });
   });
 
+  it.each([400, -400])(
+    'keeps to the period after both clocks were off by %d days for a moment',
+    async (days) => {
+      const world = await ArchivedCluster.create();
+      await world.startOne();
+      let monotonic = 0;
+      const archiver = await world.archiver({
+        retainMs: 3 * DAY_SECONDS * 1_000,
+        monotonicNow: () => (monotonic += 3_600_000),
+      });
+      await passDays(world, archiver, 2);
+      for (const step of [days, -days]) {
+        world.second += step * DAY_SECONDS;
+        await passDays(world, archiver, 1);
+      }
+      expect(await world.keysAt({ revision: 2 })).toEqual({ day: '2' });
+      await passDays(world, archiver, 8);
+      await expect(world.keysAt({ revision: 3 })).rejects.toThrow('the archive begins later');
+    },
+  );
+
   it('deletes nothing in favour of a damaged base', async () => {
     const world = await ArchivedCluster.create();
     await world.startOne();
@@ -265,6 +286,35 @@ describe('lines', () => {
     expect(await world.keysAt({ second: world.second - 15 })).toEqual({ k: 'good' });
     const { lines } = await world.history('k');
     expect(lines.map((line) => line.split('\t').at(-1))).toEqual(['good', 'mistake', 'good']);
+  });
+
+  it('are told apart if the old cluster still runs, although it is idle', async () => {
+    const world = await ArchivedCluster.create();
+    await world.startOne();
+    await world.kv.put('k', 'production');
+    const old = await world.archiver();
+    const flags = ['--node-id', 'r', '--data-dir', join(world.cluster.directory, 'r')];
+    await printedBy(() => restore([world.location, ...flags]));
+    await world.startOne('r');
+    const drill = await world.archiver();
+    for (let minute = 0; minute < 3; minute++) {
+      world.second += 60;
+      await world.kv.put('k', 'drill');
+      await Promise.all([old.round(), drill.round()]);
+    }
+    expect(old.events.map(({ type }) => type)).toContain('shared');
+    for (const point of ['end', { second: world.second - 1 }] as const)
+      await expect(world.keysAt(point)).rejects.toThrow('Name one of these lines');
+  });
+
+  it('each show their own value of a key, even if it has the same revision', async () => {
+    const world = await ArchivedCluster.create();
+    for (const name of ['lost', 'new']) {
+      await world.startOne(name);
+      await world.kv.put('k', name);
+      await world.archiver();
+    }
+    expect((await world.history('k')).lines.map((line) => line.split('\t').at(-1))).toEqual(['lost', 'new']);
   });
 
   it('part where the cluster has gone back to a copy of its disk', async () => {

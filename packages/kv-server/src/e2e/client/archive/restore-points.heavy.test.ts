@@ -138,6 +138,24 @@ describe('a restore to a time', () => {
     expect(await world.keysAt({ revision: 2 })).toEqual({ k: '2' });
   });
 
+  it('does not take a time from a day over which the clock had jumped by mistake', async () => {
+    const world = await threeWrites();
+    const archiver = await world.archiver({ monotonicNow: () => 0 });
+    for (const [step, value] of [
+      [DAY_SECONDS, 'ahead'],
+      [100 - DAY_SECONDS, 'corrected'],
+      [10, 'last'],
+    ] as const) {
+      world.second += step;
+      await world.kv.put('k', value);
+      await archiver.round();
+    }
+    expect(await world.keysAt({ second: world.second - 5 })).toEqual({ k: 'corrected' });
+    await expect(world.keysAt({ second: world.second + 5 })).rejects.toThrow(
+      /does not reach that time again[^]*before it: revision 6/,
+    );
+  });
+
   it.each([
     ['2027-03-01T09:00:02', 'with its zone'],
     ['2027-02-30T09:00:02Z', 'with its zone'],
@@ -163,6 +181,7 @@ describe('a damaged archive', () => {
       await expect(world.keysAt(point)).rejects.toThrow(
         new RegExp(`${second} is ${how}[^]*before it: revision 1`),
       );
+    await expect(world.keysAt({ second: world.second + 60 })).rejects.toThrow(/before it: revision 1\b/);
     expect(await world.keysAt({ revision: 1 })).toEqual({ k: '1' });
     expect(await world.problems()).toEqual([expect.stringContaining(second)]);
     expect(await world.history('k')).toMatchObject({
@@ -181,6 +200,14 @@ describe('a damaged archive', () => {
     expect(await world.problems()).toEqual([expect.stringContaining(newer)]);
     await flipByte(join(world.location, older), 500);
     await expect(world.keysAt('end')).rejects.toThrow(/cannot be used[^]*No point can be restored/);
+  });
+
+  it.each(['bases', second])('gets a new base when an archiver starts, if %s is damaged', async (part) => {
+    const world = await threeWrites();
+    await writeFile(join(world.location, (await world.objects(part))[0] ?? ''), 'garbage');
+    const { events } = await world.archiver();
+    expect(events.map(({ type }) => type)).toEqual(['damage', 'base']);
+    expect(await world.keysAt('end')).toEqual({ k: '3' });
   });
 
   it('goes on after a gap if its last segment is damaged', async () => {
