@@ -20,6 +20,7 @@ export { verifyBackup, type VerifiedBackup } from './verify-backup.ts';
 export { Archive, isArchive } from './archive/archive.ts';
 export type { Base, Damage } from './archive/line.ts';
 export {
+  afterExpiry,
   basesFor,
   describeStretch,
   outlinesOf,

@@ -88,7 +88,9 @@ export class Archiving {
     const address = network?.addressOf(leader) ?? null;
     if (network === null || address === null) throw new Error('its address is unknown');
     const request = { ask: TIMES, identity: this.#identity, ...question };
-    return leaderTimes.parse(await network.ask(address, request, ASK_MS));
+    const { data } = leaderTimes.safeParse(await network.ask(address, request, ASK_MS));
+    if (data === undefined) throw new Error('its release has no archives; upgrade it');
+    return data;
   }
 
   #passOn(report: ArchiveReport): void {

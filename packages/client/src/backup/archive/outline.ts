@@ -64,6 +64,15 @@ async function outlineOf(
   return { line, damage };
 }
 
+/** @internal A new outline, if an archiver has deleted the oldest base since this one was made. Otherwise null. */
+export async function afterExpiry({ line, bases: [oldest] }: Outline): Promise<Outline | null> {
+  const bases = await line.bases();
+  if (oldest === undefined || bases[0] === undefined || line.baseName(bases[0]) === line.baseName(oldest))
+    return null;
+  const outline = await outlineOf(line, bases, await line.lastSegment(bases));
+  return 'head' in outline ? outline : null;
+}
+
 /** @internal The bases from which a replay can reach the end of a run, the oldest first. */
 export function basesFor({ bases }: Outline, { run, number }: SegmentHeader): Base[] {
   return bases.filter(({ index, segment }) => index >= run.since && segment <= number);

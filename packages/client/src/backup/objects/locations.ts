@@ -8,14 +8,16 @@ import { ObjectStoreError, type ObjectStore, type StoredObject } from './object-
 const URL_LIKE = /^(?:s3:|[a-z][a-z0-9+.-]+:\/\/)/i;
 /** The key is taken as it is written, as the AWS command line does, and is not decoded like the path of a URL. */
 const S3 = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is;
+/** Some services store such a name in its simplified form, and then do not list it. */
+const ODD_FOLDER = /\/\/|\/\.\.?(?:\/|$)/;
 
 /** @internal Whether a location is in S3. Throws for any other URL and for empty text, which would otherwise name a local directory. */
 export function isInS3(location: string): boolean {
-  if (S3.test(location)) return true;
+  if (S3.test(location) && !ODD_FOLDER.test(location.slice('s3://'.length))) return true;
   if (location !== '' && !URL_LIKE.test(location)) return false;
   throw new ObjectStoreError(
     'invalid_argument',
-    'expected a path or s3://bucket/name. For another service that speaks S3, also set AWS_ENDPOINT_URL',
+    'expected a path or s3://bucket/name, without "//" or ".." in the name. For another service that speaks S3, also set AWS_ENDPOINT_URL',
   );
 }
 

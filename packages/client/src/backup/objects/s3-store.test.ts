@@ -79,9 +79,14 @@ it('aborts a multipart upload whose completion fails within an answer of 200', a
   expect(requests.at(-1)).toMatch(/^DELETE \/bucket\/prod\/a\?.*uploadId=u/);
 });
 
-it.each(['gs://bucket/a', 'https://host/bucket', 's3://', 's3:/bucket/a', '', 's3://key:secret@bucket/a'])(
-  'refuses %s instead of taking it for a directory',
-  (location) => {
-    expect(() => isInS3(location)).toThrow('expected a path or s3://bucket/name');
-  },
-);
+it.each([
+  'gs://bucket/a',
+  'https://host/bucket',
+  's3://',
+  's3://bucket//a',
+  's3:/bucket/a',
+  '',
+  's3://key:secret@bucket/a',
+])('refuses %s instead of taking it for a directory', (location) => {
+  expect(() => isInS3(location)).toThrow('expected a path or s3://bucket/name');
+});

@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 
 import { messageOf } from '../../errors.ts';
+import { systemClock } from '../../system/clock.ts';
 import { ObjectStoreError, type ObjectStore, type StoredObject } from './object-store.ts';
 import {
   AbortMultipartUploadCommand,
@@ -23,8 +24,12 @@ import {
 /** S3 wants parts of at least 5 MiB, and some other services want them equal. 10,000 such parts hold 78 GiB. */
 const PART_BYTES = 8 * 1_048_576;
 const CONNECT_MS = 5_000;
-/** A request fails once its connection has been silent for this long, so that a slow link still works. */
+/** How long the service may take to begin its answer, and how long a download may stall. */
 const SILENT_MS = 20_000;
+/** An upload also gets the time that it needs at this rate. Its socket looks silent while the system's buffers drain. */
+const MIN_BYTES_PER_MS = 25;
+/** Ends a call that the SDK would wait for without end, such as a listing that stalls halfway. */
+const CALL_MS = 1_800_000;
 const DOWNLOAD_ATTEMPTS = 3;
 const FORBIDDEN = 403;
 const NOT_FOUND = 404;
@@ -35,6 +40,7 @@ const NOT_IMPLEMENTED = 501;
 
 interface Options {
   readonly abortSignal: AbortSignal;
+  readonly requestTimeout: number;
 }
 
 export async function openS3Store(bucket: string, prefix: string): Promise<ObjectStore> {
@@ -45,7 +51,7 @@ export async function openS3Store(bucket: string, prefix: string): Promise<Objec
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     followRegionRedirects: true,
-    requestHandler: { connectionTimeout: CONNECT_MS, socketTimeout: SILENT_MS },
+    requestHandler: { connectionTimeout: CONNECT_MS, throwOnRequestTimeout: true },
   } as const;
   // Like the AWS command line, ask in us-east-1 if no region is set. S3 answers with the bucket's region.
   const region = await new S3Client(settings).config
@@ -122,8 +128,8 @@ class S3Store implements ObjectStore {
   async write(name: string, chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<void> {
     const object = this.#object(name);
     const send = this.#client.send.bind(this.#client);
-    const write = <Result>(run: (options: Options) => Promise<Result>): Promise<Result> =>
-      this.#request('write', name, run);
+    const write = <Result>(run: (options: Options) => Promise<Result>, bytes = 0): Promise<Result> =>
+      this.#request('write', name, run, bytes);
     let UploadId: string | undefined;
     const Parts: { PartNumber: number; ETag: string | undefined }[] = [];
     try {
@@ -134,7 +140,7 @@ class S3Store implements ObjectStore {
           .UploadId;
         const PartNumber = Parts.length + 1;
         const part = new UploadPartCommand({ ...object, UploadId, PartNumber, Body, ContentMD5: md5(Body) });
-        Parts.push({ PartNumber, ETag: (await write((options) => send(part, options))).ETag });
+        Parts.push({ PartNumber, ETag: (await write((options) => send(part, options), Body.length)).ETag });
       }
       const complete = new CompleteMultipartUploadCommand({
         ...object,
@@ -191,21 +197,26 @@ class S3Store implements ObjectStore {
 
   #put(name: string, Body: Uint8Array, IfNoneMatch?: string): Promise<object> {
     const command = new PutObjectCommand({ ...this.#object(name), Body, ContentMD5: md5(Body), IfNoneMatch });
-    return this.#request('write', name, (options) => this.#client.send(command, options));
+    return this.#request('write', name, (options) => this.#client.send(command, options), Body.length);
   }
 
   async #request<Result>(
     verb: string,
     name: string,
     run: (options: Options) => Promise<Result>,
+    bytes = 0,
   ): Promise<Result> {
+    const late = new AbortController();
+    const cancel = systemClock.schedule(CALL_MS, () => late.abort());
     try {
-      // Each request gets a signal of its own, because Node.js warns of many listeners on one.
-      return await run({ abortSignal: AbortSignal.any([this.#closed.signal]) });
+      const abortSignal = AbortSignal.any([this.#closed.signal, late.signal]);
+      return await run({ abortSignal, requestTimeout: SILENT_MS + Math.ceil(bytes / MIN_BYTES_PER_MS) });
     } catch (cause) {
       const { isMistake, why } = explain(cause);
       const message = `cannot ${verb} ${this.locate(name)}: ${why}`;
       throw new ObjectStoreError(isMistake ? 'invalid_argument' : 'unavailable', message, { cause });
+    } finally {
+      cancel();
     }
   }
 }
@@ -219,6 +230,8 @@ function explain(error: unknown): { readonly isMistake: boolean; readonly why: s
       isMistake: true,
       why: 'no AWS credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
     };
+  if (name === 'TimeoutError' && code === 'ETIMEDOUT')
+    return { isMistake: false, why: 'it did not answer in time' };
   if (code === 'ERR_INVALID_URL')
     return { isMistake: true, why: 'expected AWS_ENDPOINT_URL to begin with https:// or http://' };
   // The answer to a HEAD request has no body that could say more.

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 
-import type { Outline } from '@seaworthy/client/backup';
+import { afterExpiry, type Outline } from '@seaworthy/client/backup';
 import type { KeyItem } from '@seaworthy/client/wire';
 
 import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
@@ -43,21 +43,26 @@ export class ChangeFinder {
     this.#listener = listener;
   }
 
-  async follow(outline: Outline): Promise<void> {
-    let reached = -1;
+  /** `reached` is the index up to which the changes were reported already. */
+  async follow(outline: Outline, reached = -1): Promise<void> {
     for (const base of outline.bases) {
       if (base.index <= reached) continue;
       const replay = await Replay.load(outline, base);
-      if ('damage' in replay) {
-        this.#listener.onBreak(replay.damage, true);
-        continue;
-      }
-      this.#compare(replay.machine.store, base.second);
-      const end = await this.#run(replay);
+      if (!('damage' in replay)) this.#compare(replay.machine.store, base.second);
+      const end = 'damage' in replay ? replay : await this.#run(replay);
       await this.#listener.flush();
-      reached = replay.index;
-      if (end === 'gap' || typeof end === 'object')
-        this.#listener.onBreak(`after revision ${replay.machine.revision}, ${whyEnded(end)}`, end !== 'gap');
+      if (!('damage' in replay)) reached = replay.index;
+      if (end === 'end' || end === 'stopped') continue;
+      const where = 'damage' in replay ? '' : `after revision ${replay.machine.revision}, `;
+      const newer = end === 'gap' ? null : await afterExpiry(outline);
+      if (newer !== null && (newer.bases[0]?.index ?? 0) > Math.max(reached, base.index)) {
+        this.#listener.onBreak(
+          `${where}the oldest part of the archive expired while it was being read`,
+          false,
+        );
+        return await this.follow(newer, reached);
+      }
+      this.#listener.onBreak(where + whyEnded(end), end !== 'gap');
     }
   }
 

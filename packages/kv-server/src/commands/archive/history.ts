@@ -94,13 +94,13 @@ async function printChanges(archive: Archive, filter: KeyFilter, json: boolean):
   for (const outline of outlines) {
     line = outline.line.number;
     if ('damage' in outline) onBreak(outline.damage, true);
-    else if (outline.bases.length === 0) onBreak(`${outline.line.location} has no base yet`, false);
+    else if (outline.bases.length === 0) onBreak(`${outline.line.location} has no base`, true);
     else {
       if (outlines.length > 1) remark(`${outline.line.location}, of the cluster ${outline.head.cluster}:`);
       await finder.follow(outline);
     }
   }
-  if (count === 0) remark('the archive has no such key');
+  if (count === 0 && !isDamaged) remark('the archive has no such key');
   return isDamaged ? EXIT.data : EXIT.ok;
 }
 

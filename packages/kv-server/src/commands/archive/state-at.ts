@@ -3,6 +3,7 @@
  * replays the log from there. If that base is damaged, an older one does the same job with a longer replay.
  */
 import {
+  afterExpiry,
   BackupError,
   basesFor,
   outlinesOf,
@@ -49,7 +50,7 @@ export interface ArchivedState extends State {
 }
 
 /** Fails with a `BackupError` if the point cannot be restored. */
-export async function stateAt(archive: Archive, point: Point): Promise<ArchivedState> {
+export async function stateAt(archive: Archive, point: Point, attempts = 3): Promise<ArchivedState> {
   const all = await outlinesOf(archive);
   const highest = Math.max(...all.map((each) => ('head' in each ? each.head.reached.revision : 0)));
   const named = all.filter(({ line }) => line.number === (archive.chosenLine ?? line.number));
@@ -57,7 +58,12 @@ export async function stateAt(archive: Archive, point: Point): Promise<ArchivedS
   try {
     return { ...(await inLine(chooseLine(named, point), point)), highest, hasOtherLines };
   } catch (error) {
-    throw error instanceof Refusal ? await explainRefusal(point, error, trial, hasOtherLines) : error;
+    if (!(error instanceof Refusal)) throw error;
+    // What looks like damage may be the work of an archiver, which deletes old objects while they are being read.
+    for (const outline of named)
+      if (attempts > 1 && 'head' in outline && (await afterExpiry(outline)) !== null)
+        return await stateAt(archive, point, attempts - 1);
+    throw await explainRefusal(point, error, trial, hasOtherLines);
   }
 }
 

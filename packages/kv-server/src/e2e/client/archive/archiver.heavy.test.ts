@@ -2,8 +2,9 @@ import { cp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { until } from '@seaworthy/test-support';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
+import { Replay } from '../../../commands/archive/replay.ts';
 import { restore } from '../../../commands/restore/restore.ts';
 import type { KvServer } from '../../../server/kv-server.ts';
 import { SECRET } from '../../../testing/server-cluster.ts';
@@ -227,6 +228,25 @@ describe('retention', () => {
       await expect(world.keysAt({ revision: 3 })).rejects.toThrow('the archive begins later');
     },
   );
+
+  it('is not taken for damage by a restore or a history that it overtakes', async () => {
+    const world = await ArchivedCluster.create();
+    await world.startOne();
+    const archiver = await world.archiver({ retainMs: DAY_SECONDS * 1_000 });
+    await passDays(world, archiver, 1);
+    const load = Replay.load.bind(Replay);
+    const spy = vi.spyOn(Replay, 'load');
+    onTestFinished(() => spy.mockRestore());
+    const expireAtNextLoad = (): unknown =>
+      spy.mockImplementationOnce((outline, base) =>
+        passDays(world, archiver, 4).then(() => load(outline, base)),
+      );
+    expireAtNextLoad();
+    expect(await world.keysAt('end')).toEqual({ day: '5' });
+    expireAtNextLoad();
+    const { code, lines, errors } = await world.history('day');
+    expect([code, lines.at(-1)?.at(-1), errors]).toEqual([0, '9', expect.stringContaining('expired while')]);
+  });
 
   it('deletes nothing in favour of a damaged base', async () => {
     const world = await ArchivedCluster.create();
