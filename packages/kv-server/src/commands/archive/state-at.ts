@@ -60,9 +60,12 @@ export async function stateAt(archive: Archive, point: Point, attempts = 3): Pro
   } catch (error) {
     if (!(error instanceof Refusal)) throw error;
     // What looks like damage may be the work of an archiver, which deletes old objects while they are being read.
-    for (const outline of named)
-      if (attempts > 1 && 'head' in outline && (await afterExpiry(outline)) !== null)
-        return await stateAt(archive, point, attempts - 1);
+    for (const outline of named) {
+      if ('damage' in outline || (await afterExpiry(outline)) === null) continue;
+      if (attempts > 1) return await stateAt(archive, point, attempts - 1);
+      const advice = 'stop the archiver, or give it a longer --retain';
+      throw new BackupError(`the archive expires faster than it can be read; ${advice}`, { cause: error });
+    }
     throw await explainRefusal(point, error, trial, hasOtherLines);
   }
 }
