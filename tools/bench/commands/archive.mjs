@@ -34,7 +34,7 @@ const FULL = {
   lagSeconds: 12,
   replayedPuts: 1_000_000,
   replays: 3,
-  storeMegabytes: [25, 500],
+  storeMegabytes: [125, 1250],
   idleSeconds: 25,
 };
 const BRIEF = { ...SHORT, lagSeconds: 0.5, replayedPuts: 1000, replays: 1, storeMegabytes: [1, 2] };
