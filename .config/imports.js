@@ -65,7 +65,7 @@ export const LAYERS = {
     ['util', 'errors.ts'],
   ],
   client: [
-    ['cli.ts', 'internal.ts'],
+    ['cli.ts', 'internal.ts', 'internal-testing.ts'],
     'cli',
     'bench',
     'index.ts',

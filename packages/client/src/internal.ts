@@ -4,11 +4,8 @@
  * @internal
  * @packageDocumentation
  */
-export { Archiver, type ArchiverEvent } from './admin/backup/archiver.ts';
-export { verifyArchive } from './backup/archive/verify-archive.ts';
 export { Histogram } from './bench/histogram.ts';
-export { describeBytes } from './cli/output/printer.ts';
-export { inLine, printable, toJson } from './cli/output/safe-text.ts';
+export { describeBytes, inLine, printable, toJson } from './text/safe-text.ts';
 export { secretIn } from './text/secret.ts';
 export { EncodingError, pemIn, toUtf8 } from './text/to-utf8.ts';
 export { isGarbled } from './util/byte-strings.ts';

@@ -156,6 +156,7 @@ describe('access control in the HTTP API', () => {
     ['get /v1/tokens', ['/v1/tokens'], 'root'],
     ['post /v1/tokens', ['/v1/tokens', { user: 'root' }], 'root'],
     ['delete /v1/tokens/{name}', ['/v1/tokens/x'], 'root'],
+    ['post /v1/archive/entries', ['/v1/archive/entries'], 'root'],
     ['post /v1/backups', ['/v1/backups'], 'root'],
     ['get /v1/backups/{id}/{number}', ['/v1/backups/x/1'], 'root'],
     ['delete /v1/backups/{id}', ['/v1/backups/x'], 'root'],

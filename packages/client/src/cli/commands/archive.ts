@@ -8,7 +8,7 @@ import { checkKey } from '../../backup/backup-header.ts';
 import { messageOf } from '../../errors.ts';
 import { systemClock } from '../../system/clock.ts';
 import { EXIT, UsageError } from '../io.ts';
-import { printable } from '../output/safe-text.ts';
+import { printable } from '../../text/safe-text.ts';
 import type { CommandContext } from '../context.ts';
 
 /** How long the last round may take after a signal. Docker kills a container after ten seconds. */

@@ -1,6 +1,5 @@
 import type { KeyValue } from '../../keys/key-value.ts';
-import { describeBytes } from '../output/printer.ts';
-import { toJson } from '../output/safe-text.ts';
+import { describeBytes, toJson } from '../../text/safe-text.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 import { hintAtWildcard } from './wildcard-hint.ts';
 

@@ -2,7 +2,7 @@ import { editDistance } from '../../util/nearest.ts';
 import { bytesOf, jsonEncodingOf } from '../input/json-bytes.ts';
 import { isJsonObject, JsonReader, type JsonObject } from '../input/json-reader.ts';
 import { UsageError } from '../io.ts';
-import { quoted } from '../output/safe-text.ts';
+import { quoted } from '../../text/safe-text.ts';
 
 const EXPECTED = 'expected {"key": "a", "value": "1"}';
 const DATA_FIELDS = ['key', 'keyBase64', 'keyEncoding', 'value', 'valueBase64', 'encoding', 'lease', 'more'];

@@ -8,7 +8,7 @@ import { EXIT, UsageError } from '../io.ts';
 import { parseInteger, parsePositive, parseWhole } from '../numbers.ts';
 import { describeKey } from '../output/key-lines.ts';
 import { describe } from '../output/printer.ts';
-import { quoted } from '../output/safe-text.ts';
+import { quoted } from '../../text/safe-text.ts';
 import { timeParser } from '../times.ts';
 import { hintAtWildcard } from './wildcard-hint.ts';
 

@@ -6,8 +6,7 @@ import { MAX_TIMER_MS } from '../../options.ts';
 import { untilInterrupted } from '../interruption.ts';
 import { EXIT } from '../io.ts';
 import { parsePositive } from '../numbers.ts';
-import { describeBytes } from '../output/printer.ts';
-import { inLine } from '../output/safe-text.ts';
+import { describeBytes, inLine } from '../../text/safe-text.ts';
 import { formatDuration, timeParser } from '../times.ts';
 import type { CommandContext } from '../context.ts';
 

@@ -6,7 +6,7 @@ import { isSeaworthyError, SeaworthyError } from '../../errors.ts';
 import type { CallOptions } from '../../options.ts';
 import { decodeInput, encodingOption } from '../input/text-input.ts';
 import { readAll, UsageError } from '../io.ts';
-import { inLine } from '../output/safe-text.ts';
+import { inLine } from '../../text/safe-text.ts';
 import { callOptions, type CommandContext } from '../context.ts';
 import { exportKeys } from './export.ts';
 import { readItems, type ImportItem, type Warn } from './import-reader.ts';

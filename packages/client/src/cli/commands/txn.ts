@@ -4,8 +4,7 @@ import type { TransactionPart, TransactionResult } from '../../keys/transaction-
 import { decodeInput, encodingOption } from '../input/text-input.ts';
 import { EXIT, UsageError } from '../io.ts';
 import { describeKey, keyLine } from '../output/key-lines.ts';
-import { describeBytes } from '../output/printer.ts';
-import { inLine } from '../output/safe-text.ts';
+import { describeBytes, inLine } from '../../text/safe-text.ts';
 import type { CommandContext } from '../context.ts';
 import { readTransaction } from './txn-reader.ts';
 

@@ -1,5 +1,5 @@
 import { UsageError } from '../io.ts';
-import { toJson } from '../output/safe-text.ts';
+import { toJson } from '../../text/safe-text.ts';
 
 /** How a JSON string encodes bytes, as in the HTTP API. */
 export type JsonEncoding = 'utf8' | 'base64';

@@ -1,6 +1,6 @@
 import { isExactNumber } from '../../util/json-numbers.ts';
 import { UsageError } from '../io.ts';
-import { quoted } from '../output/safe-text.ts';
+import { quoted } from '../../text/safe-text.ts';
 
 const MAX_DEPTH = 128;
 const [TAB, LINE_FEED, RETURN, SPACE, QUOTE, BACKSLASH] = [0x09, 0x0a, 0x0d, 0x20, 0x22, 0x5c];

@@ -1,7 +1,7 @@
 import type { KeyValue } from '../../keys/key-value.ts';
 import type { KeyEvent } from '../../keys/watch.ts';
-import { describe, describeBytes } from './printer.ts';
-import { inLine } from './safe-text.ts';
+import { describe } from './printer.ts';
+import { describeBytes, inLine } from '../../text/safe-text.ts';
 
 /** A key and its value in a line, with a tab between them. */
 export function keyLine({ keyBytes, value }: KeyValue): string {

@@ -3,7 +3,7 @@ import { isSeaworthyError } from '../../errors.ts';
 import { EncodingError } from '../../text/to-utf8.ts';
 import type { StoredValue } from '../../keys/single-results.ts';
 import { EXIT, UsageError, type CliIo, type ExitCode } from '../io.ts';
-import { decode, isPrintable, printable, quoted, toJson } from './safe-text.ts';
+import { describeBytes, isPrintable, printable, quoted, toJson } from '../../text/safe-text.ts';
 
 /** Writes results and errors as human-readable text or, with `json`, as one JSON object per line. */
 export class Printer {
@@ -73,12 +73,6 @@ export class Printer {
 export function describe(state: StoredValue): object {
   const { revision, createRevision, modRevision, version } = state;
   return { ...describeBytes('value', state.value), revision, createRevision, modRevision, version };
-}
-
-/** Bytes for JSON: as text under `name` or, if they are not UTF-8, under `nameBase64`. */
-export function describeBytes(name: string, bytes: Uint8Array): object {
-  const text = decode(bytes);
-  return text === undefined ? { [`${name}Base64`]: Buffer.from(bytes).toString('base64') } : { [name]: text };
 }
 
 interface Explanation {

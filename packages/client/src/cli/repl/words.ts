@@ -1,5 +1,5 @@
 import { UsageError } from '../io.ts';
-import { printable } from '../output/safe-text.ts';
+import { printable } from '../../text/safe-text.ts';
 
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',

@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 
 import { connect, type Client, type ClientOptions } from '@seaworthy/client';
 import { Archive, timeText } from '@seaworthy/client/backup';
-import { Archiver, verifyArchive, type ArchiverEvent } from '@seaworthy/client/internal';
+import { Archiver, verifyArchive, type ArchiverEvent } from '@seaworthy/client/internal/testing';
 import { systemClock, type Clock } from '@seaworthy/core';
 import { onTestFinished, vi } from 'vitest';
 

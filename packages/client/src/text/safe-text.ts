@@ -31,6 +31,12 @@ export function inLine(bytes: Uint8Array): string {
   return quoted(text ?? new TextDecoder().decode(bytes));
 }
 
+/** Bytes for JSON: as text under `name` or, if they are not UTF-8, under `nameBase64`. */
+export function describeBytes(name: string, bytes: Uint8Array): object {
+  const text = decode(bytes);
+  return text === undefined ? { [`${name}Base64`]: Buffer.from(bytes).toString('base64') } : { [name]: text };
+}
+
 /** Decodes UTF-8; undefined if the bytes are invalid. */
 export function decode(bytes: Uint8Array): string | undefined {
   try {
