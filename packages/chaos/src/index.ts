@@ -72,6 +72,8 @@ export type {
   StateDigest,
   SystemUnderTest,
 } from './runner/environment/system.ts';
+// This module adds the member `look` to `SystemUnderTest`.
+export type {} from './seaworthy/system/server.ts';
 
 export { FAULT_KINDS, type FaultKind } from './runner/nemesis/faults/kinds.ts';
 export {
