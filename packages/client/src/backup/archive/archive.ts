@@ -57,6 +57,11 @@ export class Archive {
     return new Line(this.store, this.codec, this.key, number);
   }
 
+  /** Whether the user has named this line, or the whole archive. */
+  isChosen({ number }: Line): boolean {
+    return this.chosenLine === null || number === this.chosenLine;
+  }
+
   /** All lines, the oldest first. */
   async lines(): Promise<Line[]> {
     const numbers: number[] = [];

@@ -42,7 +42,7 @@ export async function outlinesOf(archive: Archive): Promise<(Outline | LostLine)
     if (lastSegment >= 0) outlines.push(await outlineOf(line, bases, lastSegment));
   }
   const { chosenLine } = archive;
-  if (outlines.some(({ line }) => line.number === (chosenLine ?? line.number))) return outlines;
+  if (outlines.some(({ line }) => archive.isChosen(line))) return outlines;
   const what = chosenLine === null ? 'is not an archive' : `has no line ${chosenLine}`;
   throw new BackupError(`${archive.location} ${what}`);
 }

@@ -16,8 +16,8 @@ export interface VerifiedLine {
 export async function verifyArchive(archive: Archive): Promise<VerifiedLine[]> {
   const lines: VerifiedLine[] = [];
   for (const outline of await outlinesOf(archive)) {
-    const { number, location } = outline.line;
-    if (number !== (archive.chosenLine ?? number)) continue;
+    if (!archive.isChosen(outline.line)) continue;
+    const { location } = outline.line;
     if ('damage' in outline)
       lines.push({ location, cluster: null, stretches: [], problems: [outline.damage] });
     else {

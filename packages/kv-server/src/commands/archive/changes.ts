@@ -3,6 +3,7 @@ import { hash } from 'node:crypto';
 import { afterExpiry, type Outline } from '@seaworthy/client/backup';
 import type { KeyItem } from '@seaworthy/client/wire';
 
+import { keyToString } from '../../machine/bytes.ts';
 import type { KeyValueStore } from '../../machine/keys/key-value-store.ts';
 import { Replay } from './replay.ts';
 import { whyEnded } from './state-at.ts';
@@ -71,8 +72,8 @@ export class ChangeFinder {
     const gone = new Set(this.#known.keys());
     const items = itemsIn(store, this.#filter).sort((one, other) => one.modRevision - other.modRevision);
     for (const { key, value, modRevision: revision } of items) {
-      gone.delete(nameOf(key));
-      if (this.#known.get(nameOf(key)) !== digestOf(revision, value))
+      gone.delete(keyToString(key));
+      if (this.#known.get(keyToString(key)) !== digestOf(revision, value))
         this.#report({ key, value, revision, ...seen });
     }
     for (const name of gone)
@@ -105,8 +106,8 @@ export class ChangeFinder {
 
   #report(change: Change): void {
     const { key, value, revision } = change;
-    if (value === null || revision === null) this.#known.delete(nameOf(key));
-    else this.#known.set(nameOf(key), digestOf(revision, value));
+    if (value === null || revision === null) this.#known.delete(keyToString(key));
+    else this.#known.set(keyToString(key), digestOf(revision, value));
     this.#listener.onChange(change);
   }
 }
@@ -126,8 +127,4 @@ export function itemsIn(store: KeyValueStore, filter: KeyFilter): KeyItem[] {
 /** Two clusters may have different values at the same revision. */
 function digestOf(revision: number, value: Uint8Array): string {
   return `${revision} ${hash('sha256', value, 'base64')}`;
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }

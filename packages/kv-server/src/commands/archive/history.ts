@@ -75,9 +75,7 @@ function filterOf(key: string | undefined, prefix: string | undefined): KeyFilte
 
 async function printChanges(archive: Archive, filter: KeyFilter, json: boolean): Promise<number> {
   const output = new Output();
-  const outlines = (await outlinesOf(archive)).filter(
-    ({ line }) => line.number === (archive.chosenLine ?? line.number),
-  );
+  const outlines = (await outlinesOf(archive)).filter(({ line }) => archive.isChosen(line));
   let [line, count, isDamaged] = [0, 0, false];
   const onBreak = (why: string, isDamage: boolean): void => {
     remark(`${why}; changes may be missing here`);
@@ -138,9 +136,11 @@ async function printState(archive: Archive, filter: KeyFilter, at: string): Prom
     remark(`these keys are from ${outline.line.location}, of the cluster ${outline.head.cluster}`);
   const items = itemsIn(machine.store, filter);
   const output = new Output();
-  // `import` refuses empty input, because that is also what a failed command prints.
-  if (items.length === 0) output.add('[]');
-  if (items.length === 0) remark('there was no such key at that point');
+  if (items.length === 0) {
+    remark('there was no such key at that point');
+    // `import` refuses empty input, because that is also what a failed command prints.
+    output.add('[]');
+  }
   for (const [position, { key, value, lease }] of items.entries()) {
     const expiry = lease === 0 ? {} : { lease, ttlMs: timeLeft(machine, lease) };
     const more = position < items.length - 1 ? { more: true } : {};

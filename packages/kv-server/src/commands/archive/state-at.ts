@@ -53,7 +53,7 @@ export interface ArchivedState extends State {
 export async function stateAt(archive: Archive, point: Point, attempts = 3): Promise<ArchivedState> {
   const all = await outlinesOf(archive);
   const highest = Math.max(...all.map((each) => ('head' in each ? each.head.reached.revision : 0)));
-  const named = all.filter(({ line }) => line.number === (archive.chosenLine ?? line.number));
+  const named = all.filter(({ line }) => archive.isChosen(line));
   const hasOtherLines = named.length > 1;
   try {
     return { ...(await inLine(chooseLine(named, point), point)), highest, hasOtherLines };
