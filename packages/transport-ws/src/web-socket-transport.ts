@@ -213,6 +213,10 @@ export class WebSocketTransport implements Transport {
     if (this.#closed === null) this.#links.get(to)?.send(message);
   }
 
+  canSend(to: NodeId, type: Message['type']): boolean {
+    return this.#links.get(to)?.canSend(type) ?? false;
+  }
+
   /**
    * Sends a snapshot. Fails with a {@link TransportError}, whose code is `refused` if the receiver declined the
    * snapshot, and `aborted` if its source failed. Any fault of the connection also makes the call fail.

@@ -21,7 +21,7 @@ import { nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
  * |---|---|
  * | `disk NODE TERM [TERM …]` | sets a node's stored term and the terms of its entries; must precede `cluster` |
  * | `cluster SIZE [learners=N] [spares=N] [name=value …]` | starts the cluster; `name=value` sets a protocol limit |
- * | `tick NODE [TIMES] [now=MS]` | lets time pass on one node |
+ * | `tick NODE [TIMES] [now=MS] [far=A,B]` | lets time pass on one node; `far` names a leader's distant followers |
  * | `silence NODE …` | lets time pass until these nodes give up on their leader, and drops the messages they send |
  * | `campaign NODE` | starts an election without a pre-vote |
  * | `propose NODE COMMAND …` | proposes commands |
@@ -133,10 +133,16 @@ class StoryRun {
   }
 
   tick(node: string, words: readonly string[]): void {
-    const now = settingsIn(words)['now'];
+    const { now, far } = settingsIn(words);
+    const distances =
+      far === undefined ? far : new Map(far.split(',').map((id) => [nodeId(id), 'far' as const]));
     const times = Number(words.find((word) => !word.includes('=')) ?? 1);
     for (let count = 0; count < times; count++)
-      this.cluster.step(node, { type: 'tick', ...(now === undefined ? {} : { now: Number(now) }) });
+      this.cluster.step(node, {
+        type: 'tick',
+        distances,
+        ...(now === undefined ? {} : { now: Number(now) }),
+      });
   }
 
   silence(names: readonly string[]): void {

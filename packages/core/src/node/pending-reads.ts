@@ -1,5 +1,5 @@
 import { RaftError } from '../errors.ts';
-import type { LogIndex, NodeId } from '../raft/types.ts';
+import type { LogIndex, LogPosition, NodeId, Term } from '../raft/types.ts';
 import type { ReadOutcome } from './types.ts';
 
 export type SettleRead = (outcome: ReadOutcome) => void;
@@ -8,10 +8,10 @@ interface Batch {
   readonly id: number;
   readonly settles: readonly SettleRead[];
   /**
-   * The index that the state machine must have applied before the reads are served. It is set once leadership is
-   * confirmed.
+   * The index that the state machine must have applied before the reads are served, and the term of the leader that
+   * named it. It is set once leadership is confirmed.
    */
-  index: LogIndex | null;
+  awaited: LogPosition | null;
 }
 
 /** The pending reads. Each waits first for the leader's confirmation, and then for the state machine to catch up. */
@@ -19,18 +19,31 @@ export class PendingReads {
   #batches: Batch[] = [];
 
   add(id: number, settles: readonly SettleRead[]): void {
-    this.#batches.push({ id, settles, index: null });
+    this.#batches.push({ id, settles, awaited: null });
   }
 
-  /** Confirms batch `id`, and releases the reads that can be served from a state that has applied `applied`. */
-  confirmed(id: number, index: LogIndex, applied: LogIndex): void {
+  /** Confirms a batch in `term`, and releases the reads that can be served from a state that has applied `applied`. */
+  confirmed(
+    { id, index }: { readonly id: number; readonly index: LogIndex },
+    term: Term,
+    applied: LogIndex,
+  ): void {
     const batch = this.#batches.find((candidate) => candidate.id === id);
-    if (batch !== undefined) batch.index = index;
-    this.applied(applied);
+    if (batch !== undefined) batch.awaited = { index, term };
+    this.#release((awaited) => awaited.index <= applied, applied);
   }
 
-  applied(applied: LogIndex): void {
-    const ready = this.#batches.filter(({ index }) => index !== null && index <= applied);
+  /**
+   * Call this when everything up to `last` has been applied. A read may wait for an entry that a follower was allowed to
+   * commit early, but that never commits. An entry of a later term releases that read, because it follows all entries of
+   * earlier terms that will ever commit.
+   */
+  applied(last: LogPosition): void {
+    this.#release(({ index, term }) => index <= last.index || term < last.term, last.index);
+  }
+
+  #release(isReached: (awaited: LogPosition) => boolean, applied: LogIndex): void {
+    const ready = this.#batches.filter(({ awaited }) => awaited !== null && isReached(awaited));
     if (ready.length === 0) return;
     this.#batches = this.#batches.filter((batch) => !ready.includes(batch));
     for (const { settles } of ready) for (const settle of settles) settle({ ok: true, applied });
@@ -38,7 +51,7 @@ export class PendingReads {
 
   /** Refuses every batch up to `id` that is not confirmed. */
   refuse(id: number, leader: NodeId | null): void {
-    this.#fail((batch) => batch.index === null && batch.id <= id, notLeader(leader));
+    this.#fail((batch) => batch.awaited === null && batch.id <= id, notLeader(leader));
   }
 
   /** Refuses all waiting reads. */

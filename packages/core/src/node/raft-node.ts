@@ -2,10 +2,12 @@ import { RaftError } from '../errors.ts';
 import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
+import type { Message } from '../raft/message.ts';
 import { Raft } from '../raft/raft.ts';
 import type { Configuration, Entry, LogPosition, NodeId, SnapshotMeta } from '../raft/types.ts';
 import { Applier } from './applier.ts';
 import { DataLossGuard } from './data-loss-guard.ts';
+import { Distances } from './distances.ts';
 import { DurableQueue } from './durable-queue.ts';
 import { Excuses } from './excuses.ts';
 import { Intake, type Success } from './intake.ts';
@@ -48,6 +50,7 @@ export class RaftNode<Result> {
   readonly #metrics = new MetricsRecorder();
   readonly #progress = new ProgressWatch();
   readonly #excuses = new Excuses();
+  readonly #distances: Distances;
   readonly #removal: RemovalWatch;
   readonly #transfers = new Transfers((event) => this.#emit(event));
   readonly #listeners: Listeners;
@@ -62,6 +65,11 @@ export class RaftNode<Result> {
   readonly #held = new DurableQueue();
   #stopped: Promise<void> | null = null;
   #halted = false;
+  /**
+   * @internal Whether clients of this node wait for changes that others make. A follower then hears of each commit at
+   * once, which costs messages.
+   */
+  awaitsCommits: () => boolean = () => false;
 
   constructor(options: NodeOptions<Result>, restored: Recovered) {
     const config = raftConfigOf(options);
@@ -77,6 +85,7 @@ export class RaftNode<Result> {
       tick: (count, now) => this.#tick(count, now),
     });
     this.#raft = new Raft(config, restored);
+    this.#distances = new Distances(options.clock, options.transport);
     this.#removal = new RemovalWatch(this.id, this.#raft.view().configuration);
     this.#intake = new Intake(options, this.#listeners, ({ commands, proposals, reads }) => {
       if (proposals.length > 0) this.#proposals.take(commands, proposals);
@@ -92,7 +101,7 @@ export class RaftNode<Result> {
       onApplied: (commands, results, last) => this.#onApplied(commands, results, last),
       onRestored: (last) => {
         this.#proposals.passed(last, true);
-        this.#reads.applied(last.index);
+        this.#reads.applied(last);
       },
       onError: (error) => this.#fail(error),
     });
@@ -127,10 +136,7 @@ export class RaftNode<Result> {
     for (const warning of warnings) this.#emit(warning);
     this.#setPeers(configuration);
     await this.#options.transport.start({
-      onMessage: (from, message) => {
-        if (this.#guard.admits(from, message))
-          this.#step({ type: 'receive', from, message, overloaded: this.#isOverloaded() });
-      },
+      onMessage: (from, message) => this.#receive(from, message),
       onSnapshotOffer: (from, offer) => this.#snapshots.consider(from, offer),
       onSnapshot: (from, offer, offset, chunks) => this.#snapshots.receive(from, offer, offset, chunks),
       // Deferred, because a transport may report a peer as unreachable while it is sending the messages of a step that
@@ -169,6 +175,11 @@ export class RaftNode<Result> {
   read(settle: SettleRead): void;
   read(settle?: SettleRead): unknown {
     return this.#intake.read(settle);
+  }
+
+  /** @internal Whether this node leads, but a follower may have committed early what this node has not applied yet. */
+  get mayBeOvertaken(): boolean {
+    return this.#raft.announced > this.#applier.applied;
   }
 
   status(): NodeStatus {
@@ -304,13 +315,21 @@ export class RaftNode<Result> {
   }
 
   #tick(count: number, now: number): void {
-    const excused = this.#excuses.at(now);
-    for (let due = count; due > 0; due--) {
-      if (excused === null) this.#process({ type: 'tick', now });
-      else this.#process({ type: 'tick', now, excused });
-    }
+    const excused = this.#excuses.at(now) ?? undefined;
+    const distances = this.#distances.of(this.#raft.view().peers);
+    for (let due = count; due > 0; due--) this.#process({ type: 'tick', now, excused, distances });
     this.#proposals.tick(this.#raft.view().leader !== null);
     this.#showProgress();
+  }
+
+  #receive(from: NodeId, message: Message): void {
+    if (!this.#guard.admits(from, message)) return;
+    this.#distances.received(from, message);
+    const awaitsCommits =
+      message.type === 'append-request' &&
+      this.awaitsCommits() &&
+      this.#options.transport.canSend?.(from, 'commit-request') === true;
+    this.#step({ type: 'receive', from, message, overloaded: this.#isOverloaded(), awaitsCommits });
   }
 
   #showProgress(): void {
@@ -368,6 +387,7 @@ export class RaftNode<Result> {
         this.#install(effect.sequence, effect.from, effect.meta);
         return;
       case 'send':
+        this.#distances.sent(effect.to, effect.message);
         this.#held.after(effect.after, () => this.#options.transport.send(effect.to, effect.message));
         return;
       case 'apply':
@@ -390,8 +410,7 @@ export class RaftNode<Result> {
         void this.#snapshots.send(effect.to, effect.term).then((ok) => this.#metrics.snapshotsSent(ok));
         return;
       case 'read-ready':
-        this.#reads.confirmed(effect.id, effect.index, this.#applier.applied);
-        return;
+        return this.#reads.confirmed(effect, this.#raft.view().term, this.#applier.applied);
       case 'reads-refused':
         return this.#reads.refuse(effect.id, effect.leader);
       case 'forward-ended':
@@ -399,6 +418,7 @@ export class RaftNode<Result> {
       case 'transfer-ended':
         return this.#transfers.ended();
       case 'role':
+        this.#distances.reset();
         if (effect.role !== 'leader') this.#abandonAsLeader();
         this.#emit(effect);
         return this.#warnOfSlowElection();
@@ -475,7 +495,7 @@ export class RaftNode<Result> {
       this.#schedule.applied(entry);
     }
     this.#proposals.passed(last, false);
-    this.#reads.applied(last.index);
+    this.#reads.applied(last);
     this.#snapshotIfDue();
   }
 

@@ -47,6 +47,11 @@ export interface Transport {
   /** Sends the message if it can, at once and in bounded memory. Otherwise the message is dropped. */
   send(to: NodeId, message: Message): void;
   /**
+   * Whether both this transport and the release that `to` was last seen to run know messages of this type. A node asks
+   * before it uses `early-commit` or `commit-request`, which only make it faster. Without this method it uses neither.
+   */
+  canSend?(to: NodeId, type: Message['type']): boolean;
+  /**
    * Offers a snapshot, and sends the part that the receiver lacks, separately from messages. Resolves if the receiver's
    * {@link TransportHandler.onSnapshot} resolved, and rejects otherwise.
    */

@@ -40,6 +40,9 @@ export function handleAppend(state: RaftState, from: NodeId, request: AppendRequ
   // has confirmed.
   state.commitTo(Math.min(request.commit, verified));
   state.out.promise(from, { type: 'append-accepted', ...reply, match: verified });
+  // This message waits for the disk only so that it shares a frame with the acknowledgement.
+  if (state.awaitsCommits && verified > state.commit)
+    state.out.promise(from, { type: 'commit-request', term: state.term, index: verified });
 }
 
 /**

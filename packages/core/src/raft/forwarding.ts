@@ -1,3 +1,4 @@
+import { awaitCommit } from './heartbeats.ts';
 import { takeCommands } from './leader.ts';
 import type { Leadership } from './leadership.ts';
 import type { ProposeAccepted, ProposeRefused, ProposeRequest, ReadResponse } from './message.ts';
@@ -55,8 +56,7 @@ export function handleProposeRequest(
     state.out.send(from, { type: 'propose-refused', term, incarnation, id });
     return;
   }
-  const progress = leadership.progress.get(from);
-  if (progress !== undefined) progress.awaitedThrough = first + commands.length - 1;
+  awaitCommit(state, leadership, from, first + commands.length - 1);
   state.out.send(from, { type: 'propose-accepted', term, incarnation, id, first });
 }
 

@@ -40,8 +40,17 @@ export function sendAwaitedCommit(
   peer: NodeId,
   progress: Progress,
 ): void {
-  if (Math.min(progress.awaitedThrough, commitFor(state, progress)) > progress.sentCommit)
+  const known = Math.max(progress.sentCommit, progress.announced);
+  if (Math.min(progress.awaitedThrough, commitFor(state, progress)) > known)
     sendHeartbeat(state, leadership, peer, progress);
+}
+
+/** Records that a follower's clients wait for the entry at `index` to commit. */
+export function awaitCommit(state: RaftState, leadership: Leadership, peer: NodeId, index: number): void {
+  const progress = leadership.progress.get(peer);
+  if (progress === undefined) return;
+  progress.awaitedThrough = Math.max(progress.awaitedThrough, index);
+  sendAwaitedCommit(state, leadership, peer, progress);
 }
 
 /**
@@ -67,9 +76,15 @@ export function sendDueHeartbeats(state: RaftState, leadership: Leadership): voi
   if (leadership.lease !== null) return broadcastHeartbeat(state, leadership);
   const dueThrough = Math.max(leadership.intervalStart, leadership.ticks - state.config.heartbeatTicks);
   leadership.intervalStart = leadership.ticks;
+  // A heartbeat can be timed only if it has a new round. A pending read has just opened one.
+  if (isTiming(leadership) && !leadership.reads.hasPending) leadership.reads.open();
   for (const [peer, progress] of leadership.progress)
     if (progress.heartbeatAt <= dueThrough || lacksRound(leadership, progress))
       sendHeartbeat(state, leadership, peer, progress);
+}
+
+function isTiming({ progress }: Leadership): boolean {
+  return progress.values().some(({ distance }) => distance !== null);
 }
 
 /**

@@ -1,20 +1,31 @@
 import type { MembershipChange } from './membership-change.ts';
 import type { Message } from './message.ts';
+import type { Distance } from './progress.ts';
 import type { Entry, LogIndex, NodeId, SnapshotMeta, Term } from './types.ts';
 
 /** Everything that can happen to a node. One input is one call of `Raft.step`. */
 export type Input =
   /**
    * The smallest unit of time has passed. `now` is the time in milliseconds, and is needed if leases are used. The tick
-   * does not count towards the silence of the peers that are `excused`.
+   * does not count towards the silence of the peers that are `excused`. A leader that is given `distances` lets its far
+   * followers commit early.
    */
-  | { readonly type: 'tick'; readonly now?: number; readonly excused?: readonly NodeId[] }
-  /** `overloaded` means that the backlog of entries to apply is too large for a leader to accept forwarded commands. */
+  | {
+      readonly type: 'tick';
+      readonly now?: number;
+      readonly excused?: readonly NodeId[] | undefined;
+      readonly distances?: ReadonlyMap<NodeId, Distance> | undefined;
+    }
+  /**
+   * `overloaded` means that the backlog of entries to apply is too large for a leader to accept forwarded commands. With
+   * `awaitsCommits`, a follower asks to be told at once when the entries that it receives commit.
+   */
   | {
       readonly type: 'receive';
       readonly from: NodeId;
       readonly message: Message;
       readonly overloaded?: boolean;
+      readonly awaitsCommits?: boolean;
     }
   /**
    * Clients want these commands in the log, in this order. Either all are accepted or none, and none if the node is

@@ -1,6 +1,7 @@
 import { compactAsLeader } from './compaction.ts';
 import { byteLengthOf, commandBytes } from './bytes.ts';
 import { isVoter } from './configuration.ts';
+import { announceEarlyCommits, durableOn } from './early-commit.ts';
 import { becomeFollower } from './follower.ts';
 import {
   broadcastHeartbeat,
@@ -13,7 +14,7 @@ import { Leadership } from './leadership.ts';
 import { Lease } from './lease.ts';
 import { continueChange, syncMembers, tickMembers } from './membership.ts';
 import type { AppendAccepted, AppendRejected, HeartbeatResponse } from './message.ts';
-import { Progress } from './progress.ts';
+import { Progress, type Distance } from './progress.ts';
 import { isQuorum, reachedByQuorum } from './quorum.ts';
 import { confirmRounds, registerEarlyReads } from './read-index.ts';
 import { append, probe, replicate } from './replication.ts';
@@ -103,6 +104,7 @@ export function handleAppendAccepted(
   // The entry that this follower's clients wait for may have been committed before the follower held it.
   sendAwaitedCommit(state, leadership, peer, progress);
   replicate(state, leadership, peer, progress);
+  announceEarlyCommits(state, leadership);
   const catchUp = leadership.catchUps.get(peer);
   if (catchUp !== undefined) {
     catchUp.reached(match, state.log.last.index, state.commit);
@@ -159,14 +161,18 @@ function noteAnswer(state: RaftState, leadership: Leadership, progress: Progress
   confirmRounds(state, leadership);
 }
 
+/** Call when more of the leader's own log has become durable. */
+export function handlePersisted(state: RaftState, leadership: Leadership): void {
+  advanceCommit(state, leadership);
+  if (state.current === leadership) announceEarlyCommits(state, leadership);
+}
+
 /**
  * Commits the entries that a majority has made durable, provided that the last of them is of the current term. Entries
  * of earlier terms commit only together with an entry of the current term (Raft §5.4.2, figure 8).
  */
-export function advanceCommit(state: RaftState, leadership: Leadership): void {
-  const reached = reachedByQuorum(state.configuration, (voter) =>
-    voter === state.id ? state.durability.index : (leadership.progress.get(voter)?.match ?? 0),
-  );
+function advanceCommit(state: RaftState, leadership: Leadership): void {
+  const reached = reachedByQuorum(state.configuration, (voter) => durableOn(state, leadership, voter));
   if (reached <= state.commit || state.log.termAt(reached) !== state.term) return;
   leadership.uncommittedBytes -= commandBytes(state.commitTo(reached));
   for (const [peer, progress] of leadership.progress) sendAwaitedCommit(state, leadership, peer, progress);
@@ -195,10 +201,17 @@ export function stepDown(state: RaftState, leadership: Leadership): void {
   becomeFollower(state, state.term, null);
 }
 
-export function tickLeader(state: RaftState, leadership: Leadership, excused?: readonly NodeId[]): void {
+export function tickLeader(
+  state: RaftState,
+  leadership: Leadership,
+  excused?: readonly NodeId[],
+  distances?: ReadonlyMap<NodeId, Distance>,
+): void {
   leadership.ticks++;
-  for (const [peer, progress] of leadership.progress)
+  for (const [peer, progress] of leadership.progress) {
     if (excused?.includes(peer) !== true) progress.silentTicks++;
+    progress.distance = distances?.get(peer) ?? null;
+  }
   tickTransfer(state, leadership);
   tickMembers(state, leadership);
   if (!hearsQuorum(state, leadership)) {

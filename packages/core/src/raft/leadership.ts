@@ -2,7 +2,7 @@ import type { CatchUp } from './catch-up.ts';
 import type { Lease } from './lease.ts';
 import type { Progress } from './progress.ts';
 import { Reads } from './reads.ts';
-import type { NodeId } from './types.ts';
+import { logIndex, type LogIndex, type NodeId } from './types.ts';
 
 /** A hand-over of leadership that is under way (thesis §3.10). */
 export interface Transfer {
@@ -25,6 +25,8 @@ export class Leadership {
   readonly forwarded = new Map<string, number>();
   /** Bytes of the commands in the log that have not committed, those of earlier terms included. */
   uncommittedBytes = 0;
+  /** The highest index that any follower was allowed to commit early. */
+  announced: LogIndex = logIndex(0);
   /** Ticks since the election. */
   ticks = 0;
   /** The tick at which heartbeats were last due or broadcast. */

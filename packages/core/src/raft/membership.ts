@@ -50,7 +50,7 @@ function refuse(state: RaftState, reason: MembershipRefusal, message: string): v
  */
 function whyBusy(state: RaftState, leadership: Leadership): string | null {
   if (leadership.transfer !== null) return 'a leadership transfer is in progress';
-  if (state.log.termAt(state.commit) !== state.term) return 'this term has no committed entry yet';
+  if (!state.knowsCommit) return 'this term has no committed entry yet';
   if (state.configurationIndex > state.commit) return 'the previous change is not committed yet';
   return isJoint(state.configuration) ? 'the previous change is still in progress' : null;
 }
@@ -107,7 +107,7 @@ export function continueChange(state: RaftState, leadership: Leadership): void {
   const { configuration } = state;
   const { target, addresses } = configuration;
   if (target === null && !isJoint(configuration)) return;
-  if (state.configurationIndex > state.commit || state.log.termAt(state.commit) !== state.term) return;
+  if (state.configurationIndex > state.commit || !state.knowsCommit) return;
   if (target === null) {
     appendConfiguration(state, leadership, atRest(configuration, addresses));
     return;

@@ -49,11 +49,7 @@ describe('messages from correct nodes', () => {
         },
       });
       const walk = new RandomWalk(cluster, random);
-      for (let step = 0; step < 600; step++) {
-        walk.step();
-        const reader = random.pick(cluster.nodes);
-        if (step % 20 === 0 && reader.alive) cluster.step(reader.id, { type: 'read', id: step + 1 });
-      }
+      for (let step = 0; step < 900; step++) walk.step();
     }
     expect(doubted).toEqual([]);
     expect([...said.keys()].sort()).toEqual([...TYPES].sort());
@@ -61,7 +57,7 @@ describe('messages from correct nodes', () => {
 
   it('are accepted for every type, with any valid numbers', () => {
     expect(samples().filter(impossible)).toEqual([]);
-    expect(new Set(TYPES).size).toBe(17);
+    expect(new Set(TYPES).size).toBe(19);
   });
 
   it('may have the highest allowed terms and indexes', () => {

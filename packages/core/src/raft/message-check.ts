@@ -59,6 +59,9 @@ export function isImpossible(message: Message, own: number): boolean {
       return term === 0 || !isWhole(message.commit) || !isWhole(message.round);
     case 'heartbeat-response':
       return !isWhole(message.round);
+    case 'early-commit':
+    case 'commit-request':
+      return term === 0 || !isPlace(message.index);
     case 'timeout-now':
       return term === 0 || !isPosition(message.last, term);
     case 'entries-request':

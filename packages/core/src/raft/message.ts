@@ -81,6 +81,23 @@ export interface HeartbeatResponse {
 }
 
 /**
+ * The entries up to `index` are durable on enough other voters to be committed once they are durable on the receiver.
+ * The entry at `index` is of the term `term`.
+ */
+export interface EarlyCommit {
+  readonly type: 'early-commit';
+  readonly term: Term;
+  readonly index: LogIndex;
+}
+
+/** A follower asks to be told at once when the entries up to `index` commit, and not only with the next heartbeat. */
+export interface CommitRequest {
+  readonly type: 'commit-request';
+  readonly term: Term;
+  readonly index: LogIndex;
+}
+
+/**
  * The leader asks the receiver to campaign at once (thesis §3.10), provided that the receiver's log reaches `last`, the
  * end of the leader's log at the handover.
  */
@@ -108,7 +125,7 @@ export interface ReadRequest extends RequestName {
   readonly term: Term;
 }
 
-/** The read may be answered from a state that has applied `index`. */
+/** The read may be answered from a state that has applied `index`, or an entry of a later term than `term`. */
 export interface ReadResponse extends RequestName {
   readonly type: 'read-response';
   readonly term: Term;
@@ -166,6 +183,8 @@ export type Message =
   | AppendRejected
   | HeartbeatRequest
   | HeartbeatResponse
+  | EarlyCommit
+  | CommitRequest
   | TimeoutNow
   | ReadRequest
   | ReadResponse

@@ -10,6 +10,9 @@ interface Inflight {
   readonly tellsCommit: boolean;
 }
 
+/** How long a round trip to a follower takes. `unsure` means that more round trips must be timed. */
+export type Distance = 'near' | 'far' | 'unsure';
+
 /**
  * What a leader knows of one follower's log. The state determines how the leader sends to that follower:
  *
@@ -37,8 +40,12 @@ export class Progress {
   sentRound = 0;
   /** The highest commit index that the follower was sent. */
   sentCommit = 0;
+  /** Null if the cluster does not use early commits, for which alone the distance matters. */
+  distance: Distance | null = null;
+  /** The highest index that the follower was allowed to commit early. */
+  announced = 0;
   /**
-   * The last entry for which a write or read of this follower's clients waits. The follower is told at once when it
+   * The last entry for which a write, read or watch of this follower's clients waits. The follower is told at once when it
    * commits.
    */
   awaitedThrough = 0;
@@ -70,6 +77,7 @@ export class Progress {
     this.state = 'probe';
     // The commit index that was sent may have been lost.
     this.sentCommit = 0;
+    this.announced = 0;
     this.next = Math.max(next, this.match + 1);
     this.probing = false;
     this.#clearInflight();
@@ -98,7 +106,7 @@ export class Progress {
       // An append counts as a heartbeat only once it is answered, because the leader must still hear from a follower
       // with a slow disk. An append that announces no new commit, such as the append for a single write, never counts.
       // It would postpone the heartbeat that announces that write's commit.
-      if (tellsCommit) this.heartbeatAt = Math.max(this.heartbeatAt, sentAt);
+      if (tellsCommit && !this.#needsTiming) this.heartbeatAt = Math.max(this.heartbeatAt, sentAt);
     }
     if (index <= this.match) return false;
     this.match = index;
@@ -132,6 +140,11 @@ export class Progress {
       case 'snapshot':
         return true;
     }
+  }
+
+  /** Only real heartbeats are timed. One quick round trip proves that a follower is near, and then none are needed. */
+  get #needsTiming(): boolean {
+    return this.distance === 'far' || this.distance === 'unsure';
   }
 
   #clearInflight(): void {

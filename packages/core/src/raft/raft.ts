@@ -1,12 +1,13 @@
 import { compact, trimLog } from './compaction.ts';
 import type { RaftConfig } from './config.ts';
+import { commitEarly } from './early-commit.ts';
 import type { Effect } from './effect.ts';
 import { campaign, countOwnVote, preCampaign } from './election.ts';
 import { handleSnapshotOffer, handleSnapshotReceived } from './follower.ts';
 import { forwardProposal, forwardRead, tickRequests } from './forwarding.ts';
 import { idleTicks } from './idle-ticks.ts';
 import type { Input } from './input.ts';
-import { advanceCommit, propose, stepDown, tickLeader } from './leader.ts';
+import { handlePersisted, propose, stepDown, tickLeader } from './leader.ts';
 import type { Leadership } from './leadership.ts';
 import { changeMembership } from './membership.ts';
 import { isImpossible, isImpossibleOffer } from './message-check.ts';
@@ -78,6 +79,12 @@ export class Raft {
     return this.#state.patience.slowElections;
   }
 
+  /** @internal On a leader, the highest index that it has allowed a follower to commit early; otherwise 0. */
+  get announced(): number {
+    const { current } = this.#state;
+    return current.role === 'leader' ? current.announced : 0;
+  }
+
   /** The configuration that was in effect at `index`, for a snapshot at that index. */
   configurationAt(index: LogIndex): Configuration {
     return this.#state.configurationAt(index);
@@ -92,12 +99,13 @@ export class Raft {
     switch (input.type) {
       case 'tick':
         if (input.now !== undefined) state.nowMs = input.now;
-        if (state.current.role === 'leader') tickLeader(state, state.current, input.excused);
+        if (state.current.role === 'leader') tickLeader(state, state.current, input.excused, input.distances);
         else if (state.leader === null || input.excused?.includes(state.leader) !== true)
           this.#tickFollower();
         return;
       case 'receive':
         state.overloaded = input.overloaded ?? false;
+        state.awaitsCommits = input.awaitsCommits ?? false;
         if (input.from === state.id || isImpossible(input.message, state.term))
           state.ignore(input.from, 'impossible');
         else receive(state, input.from, input.message);
@@ -105,7 +113,8 @@ export class Raft {
       case 'persisted':
         state.durability.acknowledge(input.sequence);
         countOwnVote(state);
-        if (state.current.role === 'leader') advanceCommit(state, state.current);
+        if (state.current.role === 'leader') handlePersisted(state, state.current);
+        else commitEarly(state);
         return;
       case 'snapshot-taken':
         compact(state, input.meta);

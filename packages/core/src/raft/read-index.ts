@@ -1,18 +1,18 @@
 import { isVoter } from './configuration.ts';
-import { broadcastHeartbeat, sendAwaitedCommit, sendRoundToQuickest } from './heartbeats.ts';
+import { awaitCommit, broadcastHeartbeat, sendRoundToQuickest } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
 import type { ReadRequest } from './message.ts';
 import type { Reader } from './reads.ts';
 import { isQuorum, reachedByQuorum } from './quorum.ts';
 import type { RaftState } from './state.ts';
-import type { NodeId } from './types.ts';
+import type { LogIndex, NodeId } from './types.ts';
 
 /** Registers a linearizable read (thesis §6.4). */
 export function read(state: RaftState, leadership: Leadership, id: number, nowMs: number | undefined): void {
   const reader: Reader = { type: 'local', id };
-  if (!knowsCommit(state)) leadership.reads.addEarly(reader);
+  if (!state.knowsCommit) leadership.reads.addEarly(reader);
   else if (nowMs !== undefined && leadership.lease?.holds(nowMs) === true && leadership.transfer === null)
-    answer(state, reader, state.commit);
+    answer(state, reader, readIndex(state, leadership));
   else registerReads(state, leadership, [reader]);
 }
 
@@ -28,25 +28,25 @@ export function handleReadRequest(
   { incarnation, id }: ReadRequest,
 ): void {
   const reader: Reader = { type: 'follower', follower, name: { incarnation, id } };
-  if (!knowsCommit(state)) return leadership.reads.addEarly(reader);
+  if (!state.knowsCommit) return leadership.reads.addEarly(reader);
   if (isQuorum(state.configuration, (voter) => voter === state.id || voter === follower))
-    answer(state, reader, state.commit);
+    answer(state, reader, readIndex(state, leadership));
   else registerReads(state, leadership, [reader]);
-  const progress = leadership.progress.get(follower);
-  if (progress === undefined) return;
-  progress.awaitedThrough = Math.max(progress.awaitedThrough, state.commit);
-  sendAwaitedCommit(state, leadership, follower, progress);
+  awaitCommit(state, leadership, follower, readIndex(state, leadership));
 }
 
 /** Registers the reads that arrived before the leader had committed an entry of its own term, once it has done so. */
 export function registerEarlyReads(state: RaftState, leadership: Leadership): void {
-  if (leadership.reads.hasEarly && knowsCommit(state))
+  if (leadership.reads.hasEarly && state.knowsCommit)
     registerReads(state, leadership, leadership.reads.takeEarly());
 }
 
-/** Until an entry of its own term commits, a leader may not know all that its predecessors committed. */
-function knowsCommit(state: RaftState): boolean {
-  return state.log.termAt(state.commit) === state.term;
+/**
+ * The index that a read must see: the highest that any node may have committed in this term. A follower that commits
+ * early can be ahead of the leader.
+ */
+function readIndex({ commit }: RaftState, { announced }: Leadership): LogIndex {
+  return announced > commit ? announced : commit;
 }
 
 /**
@@ -59,7 +59,7 @@ function registerReads(state: RaftState, leadership: Leadership, readers: readon
     reads.hasPending ||
     lease !== null ||
     !isQuorum(state.configuration, (voter) => voter === state.id || quickest.includes(voter));
-  for (const reader of readers) reads.register(reader, state.commit);
+  for (const reader of readers) reads.register(reader, readIndex(state, leadership));
   if (asksAll) broadcastHeartbeat(state, leadership);
   else sendRoundToQuickest(state, leadership);
   confirmRounds(state, leadership);
@@ -79,7 +79,7 @@ export function confirmRounds(state: RaftState, leadership: Leadership): void {
   for (const { reader, index } of settled) answer(state, reader, index);
 }
 
-function answer(state: RaftState, reader: Reader, index: RaftState['commit']): void {
+function answer(state: RaftState, reader: Reader, index: LogIndex): void {
   if (reader.type === 'local') state.out.push({ type: 'read-ready', id: reader.id, index });
   else state.out.send(reader.follower, { type: 'read-response', term: state.term, ...reader.name, index });
 }

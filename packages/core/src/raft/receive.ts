@@ -1,3 +1,4 @@
+import { handleEarlyCommit } from './early-commit.ts';
 import {
   handlePreVoteRequest,
   handlePreVoteResponse,
@@ -7,12 +8,15 @@ import {
 } from './election.ts';
 import { becomeFollower, handleAppend, handleHeartbeat } from './follower.ts';
 import { handleProposeAnswer, handleProposeRequest, handleReadResponse } from './forwarding.ts';
+import { awaitCommit } from './heartbeats.ts';
 import { handleAppendAccepted, handleAppendRejected, handleHeartbeatResponse } from './leader.ts';
 import type { Leadership } from './leadership.ts';
 import type {
   AppendAccepted,
   AppendRejected,
   AppendRequest,
+  CommitRequest,
+  EarlyCommit,
   HeartbeatRequest,
   HeartbeatResponse,
   Message,
@@ -44,6 +48,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
       return;
     case 'append-request':
     case 'heartbeat-request':
+    case 'early-commit':
     case 'timeout-now':
       receiveFromLeader(state, from, message);
       return;
@@ -65,6 +70,7 @@ export function receive(state: RaftState, from: NodeId, message: Message): void 
       return;
     case 'read-request':
     case 'propose-request':
+    case 'commit-request':
       if (state.current.role === 'leader' && message.term === state.term)
         receiveRequest(state, state.current, from, message);
       return;
@@ -84,17 +90,18 @@ function receiveRequest(
   state: RaftState,
   leadership: Leadership,
   from: NodeId,
-  message: ReadRequest | ProposeRequest,
+  message: ReadRequest | ProposeRequest | CommitRequest,
 ): void {
   if (!state.peers.includes(from)) state.ignore(from, 'unknown_peer');
   else if (message.type === 'read-request') handleReadRequest(state, leadership, from, message);
-  else handleProposeRequest(state, leadership, from, message);
+  else if (message.type === 'propose-request') handleProposeRequest(state, leadership, from, message);
+  else awaitCommit(state, leadership, from, Math.min(message.index, state.log.last.index));
 }
 
 function receiveFromLeader(
   state: RaftState,
   from: NodeId,
-  message: AppendRequest | HeartbeatRequest | TimeoutNow,
+  message: AppendRequest | HeartbeatRequest | EarlyCommit | TimeoutNow,
 ): void {
   if (message.term < state.term) {
     // The term in this answer makes an outdated leader step down, even if no vote request ever reached that leader.
@@ -109,6 +116,9 @@ function receiveFromLeader(
       return;
     case 'heartbeat-request':
       handleHeartbeat(state, from, message);
+      return;
+    case 'early-commit':
+      handleEarlyCommit(state, message);
       return;
     case 'timeout-now':
       // A node must first have received and stored the leader's entries. Otherwise it either could not win, or must not

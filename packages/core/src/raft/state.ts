@@ -8,6 +8,7 @@ import type { Leadership } from './leadership.ts';
 import { RaftLog } from './log.ts';
 import { stillLost } from './lost-entries.ts';
 import type { IgnoredReason } from './effect.ts';
+import type { EarlyCommit } from './message.ts';
 import { Outbox } from './outbox.ts';
 import { Patience } from './patience.ts';
 import { Requests } from './requests.ts';
@@ -103,6 +104,10 @@ export class RaftState {
    * then.
    */
   overloaded = false;
+  /** Whether this node's clients wait for every commit, according to the current step's input. */
+  awaitsCommits = false;
+  /** The furthest early commit that a leader has announced to this node. It counts only during that leader's term. */
+  earlyCommit: EarlyCommit | null = null;
   /** The number of ticks since the node last heard from a leader; Infinity if the leader is known to be gone. */
   #ticksSinceLeader: number;
   readonly #configurations: ConfigurationHistory;
@@ -169,6 +174,11 @@ export class RaftState {
    */
   get knownCommit(): LogIndex {
     return this.commit > this.#committedBeforeStart ? this.commit : this.#committedBeforeStart;
+  }
+
+  /** Until an entry of its own term commits, a leader may not know all that its predecessors committed. */
+  get knowsCommit(): boolean {
+    return this.log.termAt(this.commit) === this.term;
   }
 
   /** The configuration in effect. */

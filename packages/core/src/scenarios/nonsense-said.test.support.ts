@@ -85,6 +85,7 @@ const message = fc.oneof(
   }),
   fc.record({ type: fc.constant('heartbeat-request'), term: count, commit: count, round: count }),
   fc.record({ type: fc.constant('heartbeat-response'), term: count, round: count }),
+  fc.record({ type: fc.constantFrom('early-commit', 'commit-request'), term: count, index: count }),
   fc.record({ type: fc.constant('timeout-now'), term: count, last: position }),
   fc.record({ type: fc.constant('read-request'), term: count, ...name }),
   fc.record({ type: fc.constant('read-response'), term: count, ...name, index: count }),

@@ -98,11 +98,12 @@ export class ScriptedCluster {
   }
 
   /** Takes the message at `position` off the network and delivers it, unless its receiver is down. */
-  deliver(position = 0): Envelope | undefined {
+  deliver(position = 0, awaitsCommits = false): Envelope | undefined {
     const [envelope] = this.network.splice(position, 1);
     if (envelope === undefined) return undefined;
     const receiver = this.node(envelope.to);
-    if (receiver.alive) receiver.step({ type: 'receive', from: envelope.from, message: envelope.message });
+    if (receiver.alive)
+      receiver.step({ type: 'receive', from: envelope.from, message: envelope.message, awaitsCommits });
     this.check();
     return envelope;
   }

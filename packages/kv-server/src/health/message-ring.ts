@@ -104,6 +104,7 @@ export function tapTransport(
       transport.send(to, message);
       onSend(to, message);
     },
+    canSend: (to, type) => transport.canSend?.(to, type) ?? false,
     sendSnapshot: (to, offer, read) => transport.sendSnapshot(to, offer, read),
     setPeers: (peers) => transport.setPeers(peers),
     peerFacts: (peer) => transport.peerFacts(peer),

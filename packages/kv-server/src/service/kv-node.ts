@@ -13,4 +13,8 @@ export interface KvNode extends Pick<
     finish?: () => void,
   ): void;
   read(settle: (outcome: ReadOutcome) => void): void;
+  /** @internal */
+  readonly mayBeOvertaken?: RaftNode<Replies>['mayBeOvertaken'];
+  /** @internal */
+  awaitsCommits?: RaftNode<Replies>['awaitsCommits'];
 }

@@ -119,8 +119,7 @@ export class KvService {
     const { audit, privileges } = createAuth(options, {
       whenUpToDate: (respond, run) => this.#whenUpToDate(respond, run),
       whenServing: (respond, run) => this.#levelGate.pass(respond, run),
-      canCatchUp: () => this.#leader !== null && !this.#leaderTasks.isSettled,
-      follows: () => !this.#leads && this.#leader !== null,
+      mayLag: () => this.#leader !== null && !this.isAhead,
       write: (entry, respond, sender) => {
         const why = this.#whyClosed();
         if (why === null) this.#write('open-session', entry, respond, TRUSTED, NO_COST, sender);
@@ -207,6 +206,15 @@ export class KvService {
     return this.#leads;
   }
 
+  /**
+   * @internal Whether no other server can have acknowledged a write that is not applied here, unless this server has been
+   * deposed. Leading is not enough: a new leader must first apply its predecessor's entries, and a distant follower
+   * commits before its leader.
+   */
+  get isAhead(): boolean {
+    return this.#leaderTasks.isSettled && this.#node?.mayBeOvertaken !== true;
+  }
+
   /** The leader, as far as this node knows. */
   get leader(): NodeId | null {
     return this.#leader;
@@ -227,6 +235,7 @@ export class KvService {
     this.#node = node;
     this.startup.recoveredAt = this.#options.clock.monotonicNow();
     this.#batcher.node = node;
+    node.awaitsCommits = () => this.watching > 0;
     node.subscribe((event) => {
       if (event.type === 'role') this.#onRole(node, event.role, event.leader);
       else if (event.type === 'failed' || event.type === 'stopped') this.#stopTimers();

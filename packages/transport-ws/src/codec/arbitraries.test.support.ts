@@ -68,6 +68,8 @@ export const message: fc.Arbitrary<Message> = fc.oneof(
   }),
   fc.record({ type: fc.constant('heartbeat-request' as const), term, commit: index, round: u53 }),
   fc.record({ type: fc.constant('heartbeat-response' as const), term, round: u53 }),
+  fc.record({ type: fc.constant('early-commit' as const), term, index }),
+  fc.record({ type: fc.constant('commit-request' as const), term, index }),
   fc.record({ type: fc.constant('timeout-now' as const), term, last: position }),
   fc.record({ type: fc.constant('read-request' as const), term, incarnation: u53, id: u53 }),
   fc.record({ type: fc.constant('read-response' as const), term, incarnation: u53, id: u53, index }),

@@ -136,6 +136,8 @@ const GOLDEN: readonly (readonly [string, Message])[] = [
       ],
     },
   ],
+  ['02 12 0000000000000005 0000000000000007', { type: 'early-commit', term: term(5), index: logIndex(7) }],
+  ['02 13 0000000000000005 0000000000000007', { type: 'commit-request', term: term(5), index: logIndex(7) }],
 ];
 
 function fromHex(hex: string): Uint8Array {

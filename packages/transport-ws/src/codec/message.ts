@@ -30,7 +30,13 @@ const TYPE_NUMBER: Readonly<Record<Message['type'], number>> = {
   'propose-refused': 15,
   'entries-request': 16,
   'entries-response': 17,
+  'early-commit': 18,
+  'commit-request': 19,
 };
+/** Types are numbered without gaps. A node names this number in its greeting, and is sent no higher type. */
+export const MESSAGE_TYPES: number = Math.max(...Object.values(TYPE_NUMBER));
+/** The number of types that a node knows if its greeting names none. */
+export const BASIC_MESSAGE_TYPES = 17;
 const TYPE_NAME = new Map(Object.entries(TYPE_NUMBER).map(([name, n]) => [n, name as Message['type']]));
 
 const KIND_NUMBER: Readonly<Record<EntryKind, number>> = { noop: 0, command: 1, configuration: 2 };
@@ -48,6 +54,11 @@ const COMMAND_HEAD_BYTES = 4;
  * position in the message.
  */
 const ENTRY_HEAD_BYTES = 1 + 8 + 4;
+
+/** Whether a node that knows `messageTypes` types can decode messages of this type. */
+export function isKnownType(type: Message['type'], messageTypes: number): boolean {
+  return TYPE_NUMBER[type] <= messageTypes;
+}
 
 /** The number of items that a message counts as, for the limit {@link MAX_ITEMS_PER_FRAME}. */
 export function itemsOf(message: Message): number {
@@ -74,6 +85,8 @@ export function encodedMessageSize(message: Message): number {
     case 'heartbeat-request':
       return HEAD_BYTES + 8 + 8;
     case 'heartbeat-response':
+    case 'early-commit':
+    case 'commit-request':
       return HEAD_BYTES + 8;
     case 'timeout-now':
       return HEAD_BYTES + POSITION_BYTES;
@@ -169,6 +182,10 @@ export function writeMessage(writer: ByteWriter, message: Message): void {
     case 'heartbeat-response':
       writer.u53(message.round);
       return;
+    case 'early-commit':
+    case 'commit-request':
+      writer.u53(message.index);
+      return;
     case 'timeout-now':
       writePosition(writer, message.last);
       return;
@@ -230,6 +247,9 @@ function readBody(reader: ByteReader, type: Message['type'], term: Term, maxItem
       return { type, term, commit: readIndex(reader), round: reader.u53() };
     case 'heartbeat-response':
       return { type, term, round: reader.u53() };
+    case 'early-commit':
+    case 'commit-request':
+      return { type, term, index: readIndex(reader) };
     case 'timeout-now':
       return { type, term, last: readPosition(reader) };
     case 'read-request':

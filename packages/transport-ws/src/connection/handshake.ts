@@ -13,6 +13,7 @@ import {
   stringField,
   type Fields,
 } from '../codec/json.ts';
+import { BASIC_MESSAGE_TYPES, MESSAGE_TYPES } from '../codec/message.ts';
 import { TransportError } from '../errors.ts';
 import { NO_SECRET, type OptionalSecret } from './optional-secret.ts';
 
@@ -44,6 +45,8 @@ export interface Introduction {
    * side dialled, and replace pings with control frames.
    */
   readonly hasSameLimits: boolean;
+  /** The number of message types that the other side knows. */
+  readonly messageTypes: number;
   /** Set if the other side was accepted without the secret, because the secret is optional. */
   readonly lacksSecret?: true;
 }
@@ -57,6 +60,7 @@ interface Greeting {
   readonly facts: PeerFacts;
   /** Null if the node lacks checksums or control frames, which every connection needs. */
   readonly silenceLimits: string | null;
+  readonly messageTypes: number;
   /** Whether the side that was dialled says that it has a secret. The dialler sends its proof first, so it must know. */
   readonly hasSecret: boolean;
 }
@@ -193,12 +197,18 @@ export class AcceptorHandshake {
 
 /** Ends a handshake in which the other side has proved `key`. */
 function conclude(
-  { from, facts, silenceLimits }: Greeting,
+  { from, facts, silenceLimits, messageTypes }: Greeting,
   channel: Channel,
   me: Identity,
   key: Uint8Array,
 ): Introduction {
-  const introduction = { from, channel, facts, hasSameLimits: silenceLimits === me.silenceLimits };
+  const introduction = {
+    from,
+    channel,
+    facts,
+    messageTypes,
+    hasSameLimits: silenceLimits === me.silenceLimits,
+  };
   if (key === me.secret) {
     me.optionalSecret?.onProved(from);
     return introduction;
@@ -222,7 +232,13 @@ function buildGreeting(
   const facts = channel === 'question' ? {} : factsOf(me);
   const about = { version: PROTOCOL_VERSION, cluster, from, to: to ?? undefined, channel, nonce, facts };
   const hasSecret = role === 'acceptor' && me.secret.byteLength > 0 ? true : undefined;
-  return buildJsonFrame('greeting', { ...about, checksums: CHECKSUMS, control: me.silenceLimits, hasSecret });
+  return buildJsonFrame('greeting', {
+    ...about,
+    checksums: CHECKSUMS,
+    control: me.silenceLimits,
+    messageTypes: MESSAGE_TYPES,
+    hasSecret,
+  });
 }
 
 function factsOf({ facts }: Identity): PeerFacts {
@@ -239,7 +255,7 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     );
   }
   stringField(WHAT, fields, 'nonce', NONCE);
-  const { checksums, control } = fields;
+  const { checksums, control, messageTypes } = fields;
   return {
     cluster: stringField(WHAT, fields, 'cluster'),
     from: nodeIdField(fields, 'from'),
@@ -247,6 +263,7 @@ function readGreeting(frame: Uint8Array, channel: Channel, maxBytes: number): Gr
     channel: stringField(WHAT, fields, 'channel'),
     facts: readFacts(fields['facts']),
     silenceLimits: checksums === CHECKSUMS && typeof control === 'string' ? control : null,
+    messageTypes: typeof messageTypes === 'number' ? messageTypes : BASIC_MESSAGE_TYPES,
     hasSecret: fields['hasSecret'] === true,
   };
 }

@@ -1,7 +1,13 @@
 import type { Clock, Message, NodeId, PeerFacts, Random } from '@seaworthy/core';
 
 import { PER_FRAME_BYTES, PER_MESSAGE_BYTES } from '../codec/frame.ts';
-import { encodedMessageSize, itemsOf, MAX_ITEMS_PER_FRAME } from '../codec/message.ts';
+import {
+  BASIC_MESSAGE_TYPES,
+  encodedMessageSize,
+  isKnownType,
+  itemsOf,
+  MAX_ITEMS_PER_FRAME,
+} from '../codec/message.ts';
 import { Backoff } from '../connection/backoff.ts';
 import type { Connection } from '../connection/connection.ts';
 import type { Dialler } from '../connection/dialler.ts';
@@ -51,6 +57,8 @@ export class PeerLink {
   #failed = false;
   /** The address that the peer reported when it connected to this node. */
   #calledFrom: string | null = null;
+  /** The number of message types that the peer knew at the last handshake. */
+  #messageTypes = BASIC_MESSAGE_TYPES;
   #state: LinkStatus['state'] = 'dialling';
   #connection: Connection | null = null;
   #closed: TransportError | null = null;
@@ -89,11 +97,17 @@ export class PeerLink {
     };
   }
 
+  canSend(type: Message['type']): boolean {
+    return isKnownType(type, this.#messageTypes);
+  }
+
   /**
    * Sends the message in one frame with the caller's other messages. Drops it if there is no connection, or its queue
    * is full.
    */
   send(message: Message): void {
+    // The peer may have been replaced by an older release since the sender asked.
+    if (!this.canSend(message.type)) return;
     const { limits, peer } = this.#options;
     const bytes = PER_MESSAGE_BYTES + encodedMessageSize(message);
     const excess = whyTooLarge(bytes, itemsOf(message), limits);
@@ -213,9 +227,10 @@ export class PeerLink {
   async #introduce(connection: Connection): Promise<number | null> {
     const { dialler, peer, clock, monitor, onFacts } = this.#options;
     try {
-      const { facts, hasSameLimits } = await dialler.introduce(connection, peer, 'messages');
+      const { facts, hasSameLimits, messageTypes } = await dialler.introduce(connection, peer, 'messages');
       if (!connection.open) return null;
       this.#state = 'open';
+      this.#messageTypes = messageTypes;
       connection.observer = this.#options.observer();
       if (hasSameLimits) monitor.add(peer, 'outbound', connection);
       onFacts(facts);

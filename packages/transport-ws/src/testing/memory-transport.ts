@@ -216,6 +216,11 @@ export class MemoryTransport implements Transport {
     if (this.handler !== null && to !== this.id && this.knows(to)) this.#network.send(this, to, message);
   }
 
+  /** All nodes of a network in memory run the same release. */
+  canSend(): boolean {
+    return true;
+  }
+
   async sendSnapshot(to: NodeId, offer: SnapshotOffer, read: ReadSnapshot): Promise<void> {
     if (this.handler === null)
       throw new TransportError('closed', `${this.id} is not started or closed already`);

@@ -64,6 +64,7 @@ export class SocketWorld {
     return {
       start: (handler) => this.join(id, transport, handler),
       send: (to, message) => transport.send(to, message),
+      canSend: (to, type) => transport.canSend(to, type),
       sendSnapshot: (to, offer, read) => transport.sendSnapshot(to, offer, read),
       setPeers: (peers) => transport.setPeers(peers),
       peerFacts: (peer) => transport.peerFacts(peer),

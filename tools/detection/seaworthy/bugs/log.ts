@@ -2,6 +2,7 @@ import type { Plan } from '../../../../packages/chaos/src/seaworthy/simulation/p
 import type { PlantedBug } from './planted-bug.ts';
 
 const FOLLOWER = 'core/src/raft/follower.ts';
+const EARLY_COMMIT = 'core/src/raft/early-commit.ts';
 const LEADER = 'core/src/raft/leader.ts';
 /** Links that often delay, duplicate and reorder messages. */
 const ROUGH = { minDelayMs: 0.5, maxDelayMs: 120, loss: 0.1, duplication: 0.1, reordering: 1 };
@@ -121,10 +122,21 @@ export const LOG_BUGS: readonly PlantedBug[] = [
     precedent: 'etcd 14370',
     edits: [
       {
-        file: LEADER,
-        find: '    voter === state.id ? state.durability.index : (leadership.progress.get(voter)?.match ?? 0),',
-        replace:
-          '    voter === state.id ? state.log.last.index : (leadership.progress.get(voter)?.match ?? 0),',
+        file: EARLY_COMMIT,
+        find: 'voter === state.id ? state.durability.index :',
+        replace: 'voter === state.id ? state.log.last.index :',
+      },
+    ],
+  },
+  {
+    id: 'follower-counts-itself-early',
+    what: 'a distant follower commits announced entries before they are durable on it',
+    precedent: 'the class of etcd 14370',
+    edits: [
+      {
+        file: EARLY_COMMIT,
+        find: 'Math.min(earlyCommit.index, durability.index)',
+        replace: 'Math.min(earlyCommit.index, Math.max(durability.index, log.last.index))',
       },
     ],
   },

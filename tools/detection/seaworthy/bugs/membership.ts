@@ -65,8 +65,8 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: MEMBERSHIP,
-        find: '  if (state.configurationIndex > state.commit || state.log.termAt(state.commit) !== state.term) return;',
-        replace: '  if (state.log.termAt(state.commit) !== state.term) return;',
+        find: '  if (state.configurationIndex > state.commit || !state.knowsCommit) return;',
+        replace: '  if (!state.knowsCommit) return;',
       },
     ],
     overrides: CHANGES,
@@ -78,7 +78,7 @@ export const MEMBERSHIP_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: MEMBERSHIP,
-        find: "  if (state.log.termAt(state.commit) !== state.term) return 'this term has no committed entry yet';\n  if (state.configurationIndex > state.commit) return 'the previous change is not committed yet';\n",
+        find: "  if (!state.knowsCommit) return 'this term has no committed entry yet';\n  if (state.configurationIndex > state.commit) return 'the previous change is not committed yet';\n",
         replace: '',
       },
       {

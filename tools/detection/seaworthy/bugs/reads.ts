@@ -142,14 +142,31 @@ export const READ_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: READ_INDEX,
-        find: '  return state.log.termAt(state.commit) === state.term;',
-        replace: '  return state.term > 0;',
+        find: '  if (!state.knowsCommit) leadership.reads.addEarly(reader);',
+        replace: '  if (state.term === 0) leadership.reads.addEarly(reader);',
+      },
+      {
+        file: READ_INDEX,
+        find: '  if (!state.knowsCommit) return leadership.reads.addEarly(reader);\n',
+        replace: '',
       },
     ],
     overrides: {
       ...DEPOSED,
       link: { minDelayMs: 5, maxDelayMs: 80, loss: 0.1, duplication: 0, reordering: 0 },
     },
+  },
+  {
+    id: 'reads-ignore-early-commits',
+    what: "a read waits only for the leader's commit index, although a distant follower may have committed more",
+    precedent: 'the class of etcd 3879',
+    edits: [
+      {
+        file: READ_INDEX,
+        find: '  return announced > commit ? announced : commit;',
+        replace: '  return announced < 0 ? announced : commit;',
+      },
+    ],
   },
   {
     id: 'rounds-shared-with-earlier-reads',
@@ -171,8 +188,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/node/pending-reads.ts',
-        find: 'index !== null && index <= applied',
-        replace: 'index !== null && applied >= 0',
+        find: 'awaited !== null && isReached(awaited)',
+        replace: 'awaited !== null && (isReached(awaited) || applied >= 0)',
       },
     ],
   },
@@ -235,8 +252,8 @@ export const READ_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/node/raft-node.ts',
-        find: "this.#process({ type: 'tick', now });",
-        replace: "this.#process({ type: 'tick', now: this.#options.clock.wallNow() });",
+        find: "this.#process({ type: 'tick', now, excused, distances });",
+        replace: "this.#process({ type: 'tick', now: this.#options.clock.wallNow(), excused, distances });",
       },
       {
         file: 'core/src/node/raft-node.ts',

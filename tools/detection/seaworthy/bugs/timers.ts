@@ -59,8 +59,8 @@ export const TIMER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/raft/forwarding.ts',
-        find: 'progress.awaitedThrough = first + commands.length - 1;',
-        replace: 'progress.awaitedThrough = 0;',
+        find: '  awaitCommit(state, leadership, from, first + commands.length - 1);',
+        replace: '  awaitCommit(state, leadership, from, 0);',
       },
     ],
   },
@@ -72,8 +72,8 @@ export const TIMER_BUGS: readonly PlantedBug[] = [
     edits: [
       {
         file: 'core/src/raft/read-index.ts',
-        find: '  progress.awaitedThrough = Math.max(progress.awaitedThrough, state.commit);\n',
-        replace: '',
+        find: '  awaitCommit(state, leadership, follower, readIndex(state, leadership));',
+        replace: '  awaitCommit(state, leadership, follower, 0);',
       },
     ],
   },

@@ -39,6 +39,8 @@ export function samples(): Raw[] {
     { type: 'append-rejected', term: 9, previous: 3, hint: { index: 2, term: 2 }, round: 3 },
     { type: 'heartbeat-request', term: 9, commit: 2, round: 3 },
     { type: 'heartbeat-response', term: 9, round: 3 },
+    { type: 'early-commit', term: 9, index: 3 },
+    { type: 'commit-request', term: 9, index: 3 },
     { type: 'timeout-now', term: 9, last: { index: 3, term: 2 } },
     { type: 'read-request', term: 9, ...name },
     { type: 'read-response', term: 9, ...name, index: 3 },

@@ -64,6 +64,9 @@ export function describeMessage(message: Message): string {
       return `${head} commit=${message.commit} round=${message.round}`;
     case 'heartbeat-response':
       return `${head} round=${message.round}`;
+    case 'early-commit':
+    case 'commit-request':
+      return `${head} index=${message.index}`;
     case 'timeout-now':
       return `${head} last=${describePosition(message.last)}`;
     case 'read-request':

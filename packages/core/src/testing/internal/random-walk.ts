@@ -1,4 +1,5 @@
 import type { MembershipChange } from '../../raft/membership-change.ts';
+import type { Distance } from '../../raft/progress.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { ScriptedCluster } from '../scripted-cluster.ts';
 import type { ScriptedNode } from '../scripted-node.ts';
@@ -11,6 +12,8 @@ export class RandomWalk {
   readonly cluster: ScriptedCluster;
   readonly #random: SeededRandom;
   readonly #isolated = new Set<NodeId>();
+  #distances = new Map<NodeId, Distance>();
+  #reads = 0;
 
   constructor(cluster: ScriptedCluster, random: SeededRandom) {
     this.cluster = cluster;
@@ -32,6 +35,20 @@ export class RandomWalk {
     }
   }
 
+  tick(node: ScriptedNode): void {
+    this.cluster.step(node.id, { type: 'tick', distances: this.#distances });
+  }
+
+  /** Changes which followers a leader takes to be distant, and so lets commit early. */
+  move(): void {
+    const far = this.cluster.nodes.filter(() => this.#random.chance(0.7));
+    this.#distances = new Map(far.map(({ id }) => [id, 'far']));
+  }
+
+  read(node: ScriptedNode): void {
+    this.cluster.step(node.id, { type: 'read', id: ++this.#reads });
+  }
+
   deliver(): void {
     const { network } = this.cluster;
     const position = this.#random.chance(0.8) ? 0 : this.#random.below(network.length + 1);
@@ -39,7 +56,7 @@ export class RandomWalk {
     if (envelope === undefined) return;
     const cut = this.#isolated.has(envelope.from) !== this.#isolated.has(envelope.to);
     if (cut) network.splice(position, 1);
-    else this.cluster.deliver(position);
+    else this.cluster.deliver(position, this.#random.chance(0.1));
   }
 
   lose(): void {
@@ -87,7 +104,9 @@ type Act = (walk: RandomWalk, node: ScriptedNode) => void;
 
 /** The possible next events, with their relative weights. */
 const ACTS: readonly (readonly [weight: number, act: Act])[] = [
-  [200, ({ cluster }, node) => cluster.tick(node.id)],
+  [200, (walk, node) => walk.tick(node)],
+  [4, (walk) => walk.move()],
+  [10, (walk, node) => walk.read(node)],
   [400, (walk) => walk.deliver()],
   [240, ({ cluster }, node) => cluster.completeWrite(node.id)],
   [30, (walk) => walk.lose()],

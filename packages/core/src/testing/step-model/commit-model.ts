@@ -10,6 +10,9 @@ export class CommitModel {
   /** The highest index of this leader's log that each follower has acknowledged. */
   readonly #held = new Map<NodeId, number>();
 
+  /** The highest index that the leader of `term` has allowed this follower to commit early. */
+  #allowed = { term: 0, index: 0 };
+
   heldBy(follower: NodeId): number {
     return this.#held.get(follower) ?? 0;
   }
@@ -27,15 +30,27 @@ export class CommitModel {
     )
       if (accepted.match <= before.last)
         this.#held.set(input.from, Math.max(this.heldBy(input.from), accepted.match));
+    const early = received(step, 'early-commit');
+    if (early?.term === after.term && (early.term > this.#allowed.term || early.index > this.#allowed.index))
+      this.#allowed = early;
     if (after.commit === before.commit) return;
     const led = before.role === 'leader' && after.term === before.term;
-    const most = led ? this.#mostAsLeader(step, log) : mostAsFollower(step, log);
+    const most = led
+      ? this.#mostAsLeader(step, log)
+      : Math.max(mostAsFollower(step, log), this.#mostEarly(step, log));
     allow(
       after.commit > before.commit && after.commit <= most,
       step,
       () => `commits ${after.commit}, where ${most} would be right and ${before.commit} was committed`,
     );
     appliesAll(step, log);
+  }
+
+  /** The highest index that a follower may commit early: a durable entry of its current term that was announced. */
+  #mostEarly({ before, after }: Step, log: LogModel): number {
+    const { term, index } = this.#allowed;
+    const isAllowed = term === after.term && after.commit <= Math.min(index, log.durable);
+    return isAllowed && log.termAt(after.commit) === term ? after.commit : before.commit;
   }
 
   /**

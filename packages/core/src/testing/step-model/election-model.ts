@@ -140,6 +140,7 @@ function termToldBy(input: Input): number | null {
     case 'entries-response':
     case 'read-request':
     case 'propose-request':
+    case 'commit-request':
       return null;
     case 'pre-vote-response':
       return message.granted ? null : message.term;

@@ -1,7 +1,7 @@
 import type { SendEffect } from '../../raft/effect.ts';
 import type { CommitModel } from './commit-model.ts';
 import type { LogModel } from './log-model.ts';
-import { allow, received, type Step } from './step.ts';
+import { allow, decides, received, type Step } from './step.ts';
 
 /** Checks that each message of a step is allowed, and that it is not sent too early (Raft figure 2). */
 export function mayTell(step: Step, log: LogModel, commits: CommitModel): void {
@@ -46,6 +46,18 @@ function isTrue(
       );
     case 'heartbeat-request':
       return leads && message.commit <= Math.min(now.commit, commits.heldBy(to));
+    case 'early-commit':
+      // The receiver's copy must be all that a quorum of a committed configuration still lacks.
+      return (
+        leads &&
+        log.termAt(message.index) === now.term &&
+        now.configurationIndex <= now.commit &&
+        decides(
+          now.configuration,
+          (voter) =>
+            voter === to || (voter === now.id ? log.durable : commits.heldBy(voter)) >= message.index,
+        )
+      );
     case 'append-accepted': {
       const request = received(step, 'append-request');
       const verified = request === null ? 0 : request.previous.index + request.entries.length;

@@ -3,6 +3,7 @@ import type { LogModel } from './log-model.ts';
 import { allow, decides, received, type Step } from './step.ts';
 
 interface Asked {
+  /** The highest index that was committed, or that a follower was allowed to commit, when the read arrived. */
   readonly commit: number;
   /**
    * The first round that counts for this read, because it was sent after the read arrived. A majority must answer it.
@@ -22,6 +23,7 @@ export class ReadModel {
   readonly #asked = new Map<string, Asked[]>();
   readonly #answered = new Map<NodeId, number>();
   #round = 0;
+  #announced = 0;
 
   constructor(hasLeases: boolean) {
     this.#hasLeases = hasLeases;
@@ -34,11 +36,12 @@ export class ReadModel {
       if (this.#asked.size > 0) this.#asked.clear();
       if (this.#answered.size > 0) this.#answered.clear();
       this.#round = 0;
+      this.#announced = 0;
     }
     const name = nameOf(step);
     if (name !== null && before.role === 'leader') {
       const follower = input.type === 'receive' ? input.from : null;
-      const asked = { commit: before.commit, round: this.#round + 1, follower };
+      const asked = { commit: Math.max(before.commit, this.#announced), round: this.#round + 1, follower };
       this.#asked.set(name, [...(this.#asked.get(name) ?? []), asked]);
     }
     if (input.type === 'receive' && 'round' in input.message && input.message.term === before.term)
@@ -46,6 +49,8 @@ export class ReadModel {
     for (const effect of effects) {
       if (effect.type === 'send' && 'round' in effect.message)
         this.#round = Math.max(this.#round, effect.message.round);
+      else if (effect.type === 'send' && effect.message.type === 'early-commit')
+        this.#announced = Math.max(this.#announced, effect.message.index);
       else if (effect.type === 'read-ready') this.#answers(step, log, `own ${effect.id}`, effect.index);
       if (effect.type !== 'send' || effect.message.type !== 'read-response') continue;
       const { incarnation, id, index } = effect.message;

@@ -46,6 +46,10 @@ export function sentenceOf({ from, to, type, term, granted, entries = 0, of }: S
       return `${from} sends ${to} a heartbeat${others}.`;
     case 'heartbeat-response':
       return `${from} acknowledges the heartbeat of ${to}${others}.`;
+    case 'early-commit':
+      return `${from} lets ${to} commit entries as soon as they are on its disk${others}.`;
+    case 'commit-request':
+      return `${from} asks ${to} to report the next commit at once${others}.`;
     case 'read-request':
     case 'read-response':
       return `${from} and ${to} make sure that a read is current${others}.`;

@@ -5,10 +5,7 @@ import { Audit } from './audit.ts';
 import { Passwords } from './passwords.ts';
 import { Privileges, type PrivilegesOptions } from './privileges.ts';
 
-interface AuthHost extends Pick<PrivilegesOptions, 'whenUpToDate' | 'whenServing' | 'follows' | 'write'> {
-  /** Whether this server is a follower, or a new leader that may not have applied its predecessor's entries yet. */
-  readonly canCatchUp: () => boolean;
-}
+type AuthHost = Pick<PrivilegesOptions, 'whenUpToDate' | 'whenServing' | 'mayLag' | 'write'>;
 
 /** The parts with which a service authenticates, authorises and audits. */
 export function createAuth(
@@ -19,7 +16,7 @@ export function createAuth(
   const isCurrent = (): boolean => options.isReplaying?.() !== true;
   const passwords = new Passwords();
   const guard = new AccessGuard(stateMachine, passwords, (done) => {
-    if (!host.canCatchUp()) return done(null);
+    if (!host.mayLag()) return done(null);
     host.whenUpToDate(
       (reply) => done(reply.ok ? null : reply.refusal),
       () => done(null),

@@ -25,8 +25,8 @@ export interface PrivilegesOptions {
   readonly whenServing: (respond: ReplyCallback, run: () => void) => void;
   /** Whether this server's access rules are at least as recent as they were before the server was last started. */
   readonly isCurrent?: () => boolean;
-  /** Whether this server follows a leader, which may know of changes that are not applied here yet. */
-  readonly follows: () => boolean;
+  /** Whether a leader is known, and another server may have acknowledged changes that are not applied here yet. */
+  readonly mayLag: () => boolean;
   /** Whether this server accepts client certificates. */
   readonly takesCertificates: () => boolean;
   /** Proposes a command in a log entry of its own. */
@@ -132,9 +132,9 @@ export class Privileges {
   async requireRoot(caller: Caller, what: string, serializable = false): Promise<void> {
     const { guard, audit } = this.#options;
     if (this.#options.isCurrent?.() === false) await this.requireCurrent();
-    // Catch up first, because a follower may not know yet that access control is on. If there is no leader, the
-    // follower uses its local state, so that the cluster can still be repaired.
-    if (!guard.isOn && !serializable && this.#options.follows()) await this.catchUp().catch(() => undefined);
+    // Catch up first, because this server may not know yet that access control is on. If there is no leader, the
+    // server uses its local state, so that the cluster can still be repaired.
+    if (!guard.isOn && !serializable && this.#options.mayLag()) await this.catchUp().catch(() => undefined);
     if (!guard.isOn) return;
     const whenUpToDate = serializable
       ? (_: ReplyCallback, run: () => void) => run()

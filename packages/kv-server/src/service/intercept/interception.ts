@@ -72,7 +72,7 @@ class RequestError extends Error {
 }
 
 type Options = InterceptionOptions & Pick<KvServiceOptions, 'limits' | 'stateMachine'>;
-type Service = Pick<KvService, 'privileges' | 'memory' | 'leads' | 'refused'>;
+type Service = Pick<KvService, 'privileges' | 'memory' | 'isAhead' | 'refused'>;
 
 export class Interception {
   /** The number of requests that have been admitted, and have neither begun nor been refused. */
@@ -117,7 +117,7 @@ export class Interception {
    * authentication and all interceptors are synchronous.
    */
   run(request: Intercepted): void {
-    const { privileges, leads } = this.#service;
+    const { privileges, isAhead } = this.#service;
     const { isLocal, hasLeasedKeys } = request.description;
     const authenticate = (onDenied: (why: ErrorReply) => void): void =>
       privileges.guard.authenticate(request.caller, (why, sender) =>
@@ -125,8 +125,8 @@ export class Interception {
       );
     const catchUp = (): void =>
       void privileges.catchUp().then(() => authenticate(request.stop), request.stop);
-    // A follower may not know all keys of a lease yet.
-    if (hasLeasedKeys && !isLocal && !leads) return catchUp();
+    // A server that lags may not know all keys of a lease yet.
+    if (hasLeasedKeys && !isLocal && !isAhead) return catchUp();
     // Catch up and try again before denying, because a denial is final, and this node may not know a new password yet.
     authenticate((why) => (isLocal || isRefusalRetryable(why) ? request.stop(why) : catchUp()));
   }

@@ -34,9 +34,12 @@ export class CommitCheck {
 
   check(node: Observation, last: ObservedNode | null, log: ObservedLog, seen: ObservedNodes): void {
     this.#unobserved.delete(node.id);
+    const isFirst = node.commit > this.highest;
     this.#stateMachineSafety(node, last, seen);
     if (node.role === 'leader') this.#leaderCompleteness(node, last);
-    if (staysLeader(last, node) && node.commit > last.observation.commit) {
+    // A follower that commits before any other node has committed early, and must follow the leader's rules.
+    const decided = staysLeader(last, node) || (isFirst && node.role !== 'leader');
+    if (last !== null && decided && node.commit > last.observation.commit) {
       ofOwnTerm(node, log);
       onQuorum(node, last, log, (voter) => this.#hasDurable(voter, node, seen));
     }
@@ -167,12 +170,12 @@ export class CommitCheck {
 }
 
 /** Entries of earlier terms commit only along with one of the leader's own term (Raft §5.4.2, figure 8). */
-function ofOwnTerm({ id, commit, term }: Observation, log: ObservedLog): void {
+function ofOwnTerm({ id, role, commit, term }: Observation, log: ObservedLog): void {
   assertSafety(
     log.at(commit) === term,
     'current-term-commit',
     () =>
-      `${id}, leader of term ${term}, committed ${log.at(commit) ?? ''}/${commit} by counting who holds it`,
+      `${id}, ${role} in term ${term}, committed ${log.at(commit) ?? ''}/${commit} by counting who holds it`,
   );
 }
 
@@ -186,8 +189,8 @@ function hasCommit(found: ObservedNode | undefined, { commit, term }: Observatio
 }
 
 /**
- * Checks that an entry which a leader commits is durable on a quorum of the current configuration. Each voter in that
- * quorum acknowledged the entry to this leader. Every later leader has the entry too, so none of them can have
+ * Checks that an entry which a node is the first to commit is durable on a quorum of the current configuration. Each voter in that
+ * quorum stored the entry in this term. Every later leader has the entry too, so none of them can have
  * truncated it (Raft §5.4.3).
  */
 function onQuorum(
@@ -201,9 +204,11 @@ function onQuorum(
     voter === id ? hasCommit({ observation: node, log }, node) : hasDurable(voter);
   // This commit may itself have activated the newest configuration. In that case, the quorum came from the previous
   // configuration.
-  const decided = [configuration, last.observation.configuration].some((deciders) =>
-    decides(deciders, holds),
-  );
+  const candidates = [configuration, last.observation.configuration];
+  // A follower may have received the beginning of a change after the leader announced the commit.
+  if (node.role !== 'leader' && node.configurationIndex > commit && configuration.outgoing.length > 0)
+    candidates.push({ ...configuration, voters: configuration.outgoing });
+  const decided = candidates.some((deciders) => decides(deciders, holds));
   assertSafety(
     decided,
     'committed-on-quorum',

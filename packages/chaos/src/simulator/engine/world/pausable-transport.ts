@@ -116,6 +116,8 @@ export class PausableTransport {
     if (!this.#loop.isClosed) this.#transport.send(to, message);
   };
 
+  readonly canSend: MemoryTransport['canSend'] = () => this.#transport.canSend();
+
   readonly sendSnapshot: MemoryTransport['sendSnapshot'] = (to, offer, read) => {
     if (!this.#loop.isClosed) this.#onMoment('snapshot');
     return this.#transport.sendSnapshot(to, offer, read);

@@ -1,6 +1,7 @@
 import type { Random } from '../../../ports/random.ts';
+import type { Transport } from '../../../ports/transport.ts';
 import type { Message } from '../../../raft/message.ts';
-import type { Entry, EntryKind, LogIndex, LogPosition, Term } from '../../../raft/types.ts';
+import type { Entry, EntryKind, LogIndex, LogPosition, NodeId, Term } from '../../../raft/types.ts';
 
 const KINDS: readonly EntryKind[] = ['noop', 'command', 'configuration'];
 const WORTH_A_LOOK = [0, 1, 127, 128, 2 ** 31, 2 ** 32 - 1, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER];
@@ -46,6 +47,8 @@ export function everyMessage(random: Random): readonly Message[] {
     { type: 'append-rejected', term: term(), previous: index(), hint: position(), round: whole() },
     { type: 'heartbeat-request', term: term(), commit: index(), round: whole() },
     { type: 'heartbeat-response', term: term(), round: whole() },
+    { type: 'early-commit', term: term(), index: index() },
+    { type: 'commit-request', term: term(), index: index() },
     { type: 'timeout-now', term: term(), last: position() },
     { type: 'read-request', term: term(), ...name() },
     { type: 'read-response', term: term(), ...name(), index: index() },
@@ -60,6 +63,11 @@ export function everyMessage(random: Random): readonly Message[] {
       entries: entries(previous.index),
     },
   ];
+}
+
+/** Whether a node would send this message through `transport`. Two types need the transport's consent. */
+export function isCarried({ type }: Message, transport: Transport, to: NodeId): boolean {
+  return (type !== 'early-commit' && type !== 'commit-request') || transport.canSend?.(to, type) === true;
 }
 
 /** The message with its payloads as arrays of numbers, because a payload may arrive as any kind of byte array. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { AppendRequest } from '../../../raft/message.ts';
 import { logIndex, nodeId, term, type Entry } from '../../../raft/types.ts';
 import { SeededRandom } from '../../../system/seeded-random.ts';
-import { everyMessage, plain } from './every-message.ts';
+import { everyMessage, isCarried, plain } from './every-message.ts';
 import type { TransportCase, TransportHarness } from './harness.ts';
 import { A, B, C, connected, connectedPair, heartbeat, started } from './support.ts';
 
@@ -16,7 +16,9 @@ export const messageCases: readonly TransportCase[] = [
     async run(harness: TransportHarness): Promise<void> {
       const [a, b] = await connectedPair(harness);
       const random = new SeededRandom(53);
-      const messages = Array.from({ length: 40 }, () => everyMessage(random)).flat();
+      const messages = Array.from({ length: 40 }, () => everyMessage(random))
+        .flat()
+        .filter((message) => isCarried(message, a.transport, B));
       for (const message of messages) a.transport.send(B, message);
       await harness.eventually(() => b.recorder.messages.length >= messages.length, 'all messages');
       const expected = messages.map((message) => ({ from: A, message: plain(message) }));
