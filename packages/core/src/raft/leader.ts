@@ -104,12 +104,12 @@ export function handleAppendAccepted(
   // The entry that this follower's clients wait for may have been committed before the follower held it.
   sendAwaitedCommit(state, leadership, peer, progress);
   replicate(state, leadership, peer, progress);
-  announceEarlyCommits(state, leadership);
   const catchUp = leadership.catchUps.get(peer);
   if (catchUp !== undefined) {
     catchUp.reached(match, state.log.last.index, state.commit);
     continueChange(state, leadership);
   }
+  announceEarlyCommits(state, leadership);
   continueTransfer(state, leadership, peer, progress);
 }
 

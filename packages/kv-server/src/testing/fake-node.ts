@@ -25,6 +25,7 @@ export class FakeNode implements KvNode {
   error: RaftError | null = null;
   /** While true, proposals and reads wait. */
   held = false;
+  mayBeOvertaken = false;
   proposals = 0;
   index = 0;
   readonly #machine: KvStateMachine;

@@ -213,7 +213,7 @@ describe('decodeMessage', () => {
   it.each([
     ['an empty frame', '', /expected 1 more bytes/],
     ['another version', '03 0a 0000000000000005', /expected message version 2, got 3/],
-    ['an unknown type', '02 12 0000000000000005', /unknown message type 18/],
+    ['an unknown type', '02 14 0000000000000005', /unknown message type 20/],
     ['a number of 2^53', '02 0a 0020000000000000', /below 2\^53/],
     ['a vote that is neither yes nor no', '02 04 0000000000000005 02', /expected 0 or 1/],
     [

@@ -1,3 +1,5 @@
+import { createHash, createHmac } from 'node:crypto';
+
 import { nodeId, type NodeId } from '@seaworthy/core';
 import { SeededRandom } from '@seaworthy/core/testing';
 import * as fc from 'fast-check';
@@ -94,8 +96,8 @@ describe('an optional secret', () => {
 describe('the handshake', () => {
   it('authenticates both sides to each other', () => {
     expect(shakeHands(dialler(), acceptor())).toEqual({
-      atA: { from: B, channel: 'messages', facts: { id: 'b' }, hasSameLimits: true },
-      atB: { from: A, channel: 'messages', facts: { id: 'a' }, hasSameLimits: true },
+      atA: { from: B, channel: 'messages', facts: { id: 'b' }, messageTypes: 19, hasSameLimits: true },
+      atB: { from: A, channel: 'messages', facts: { id: 'a' }, messageTypes: 19, hasSameLimits: true },
     });
   });
 
@@ -116,15 +118,25 @@ describe('the handshake', () => {
     expect(() => a.receive(without(welcome))).toThrow('the release of b is too old');
   });
 
-  it('begins with the greeting of 0.6.0, so that both releases work in one cluster', () => {
+  it('adds only one field to the greeting of 0.6.0, which ignores it, so that both releases work in one cluster', () => {
     const ones = { uint32: () => 0x11111111 };
     const a = new DiallerHandshake(identity(A), B, 'messages', ones, MAX_BYTES);
     const { body } = openFrame(a.greeting());
     expect(Buffer.from(body).toString()).toBe(
       '{"version":2,"cluster":"x","from":"a","to":"b","channel":"messages",' +
         '"nonce":"11111111111111111111111111111111","facts":{"id":"a"},' +
-        '"checksums":"crc32","control":"500/4"}',
+        '"checksums":"crc32","control":"500/4","messageTypes":19}',
     );
+  });
+
+  it('takes a node that names no number of message types to know the first 17', () => {
+    const fields = readJsonBody('greeting', openFrame(dialler().greeting()).body, MAX_BYTES);
+    const greeting = buildJsonFrame('greeting', { ...fields, messageTypes: undefined });
+    const b = acceptor();
+    const proof = createHmac('sha256', 'secret').update('dialler');
+    for (const frame of [greeting, b.receive(greeting).send as Uint8Array])
+      proof.update(createHash('sha256').update(frame).digest());
+    expect(b.receive(buildFrame('proof', proof.digest())).done?.messageTypes).toBe(17);
   });
 
   it('keeps using the node id that it began with, even if the id changes', () => {
@@ -138,8 +150,8 @@ describe('the handshake', () => {
   it('allows an unnamed recipient only on the question channel', () => {
     const a = new DiallerHandshake(identity(nodeId('x')), null, 'question', random, MAX_BYTES);
     expect(shakeHands(a, acceptor(identity(B), 'question'))).toEqual({
-      atA: { from: B, channel: 'question', facts: {}, hasSameLimits: true },
-      atB: { from: 'x', channel: 'question', facts: {}, hasSameLimits: true },
+      atA: { from: B, channel: 'question', facts: {}, messageTypes: 19, hasSameLimits: true },
+      atB: { from: 'x', channel: 'question', facts: {}, messageTypes: 19, hasSameLimits: true },
     });
     const messages = new DiallerHandshake(identity(A), null, 'messages', random, MAX_BYTES);
     expect(failure(() => acceptor().receive(messages.greeting()))).toBe('bad_frame');

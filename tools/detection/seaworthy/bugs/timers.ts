@@ -52,6 +52,38 @@ export const TIMER_BUGS: readonly PlantedBug[] = [
     ],
   },
   {
+    id: 'watcher-waits-for-heartbeat',
+    what: 'a follower with open watches hears of a commit only with the next heartbeat',
+    precedent: STATED_TIMES,
+    overrides: SHORT,
+    edits: [
+      {
+        file: 'kv-server/src/service/kv-service.ts',
+        find: 'this.watching > 0;',
+        replace: 'this.watching < 0;',
+      },
+    ],
+  },
+  {
+    id: 'distant-follower-waits-for-leader',
+    what: 'a write through a distant follower takes two round trips',
+    precedent: STATED_TIMES,
+    overrides: {
+      ...SHORT,
+      size: 3,
+      leaseDrift: null,
+      forwardProposals: true,
+      site: { regions: 3, roundTripMs: 100, syncMs: 1 },
+    },
+    edits: [
+      {
+        file: 'core/src/node/distances.ts',
+        find: 'const FAR_FROM_MS = 5;',
+        replace: 'const FAR_FROM_MS = 5_000;',
+      },
+    ],
+  },
+  {
     id: 'forwarder-waits-for-heartbeat',
     what: 'a follower that has forwarded a write hears of its commit only with the next heartbeat',
     precedent: STATED_TIMES,

@@ -117,7 +117,7 @@ const ACTS: readonly (readonly [weight: number, act: Act])[] = [
   [10, (_, node) => void node.snapshot()],
   [15, (walk, node) => walk.sendSnapshot(node)],
   [4, (walk, node) => walk.changeMembers(node)],
-  [2, (walk, node) => walk.transfer(node)],
+  [6, (walk, node) => walk.transfer(node)],
   [4, ({ cluster }, node) => void cluster.step(node.id, { type: 'campaign' })],
 ];
 const TOTAL = ACTS.reduce((sum, [weight]) => sum + weight, 0);

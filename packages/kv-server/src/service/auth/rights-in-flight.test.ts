@@ -163,6 +163,36 @@ describe('access control while a request is in flight', () => {
     );
   });
 
+  it('makes a leader catch up too, if a distant follower may have acknowledged that access control is on', async () => {
+    const { service, node, change, outcomeOf } = await setUp();
+    await change({ do: 'disable' });
+    node.mayBeOvertaken = true;
+    void service.privileges.change(ROOT, { do: 'enable' });
+    expect(await outcomeOf(service.privileges.requireRoot(STRANGER, 'member-remove'))).toBe(
+      'unauthenticated',
+    );
+  });
+
+  it('makes such a leader catch up before it refuses a new token', async () => {
+    const { clock, service, node, outcomeOf } = await setUp();
+    node.held = node.mayBeOvertaken = true;
+    const token = {
+      do: 'add-token',
+      id: 'new',
+      user: 'ann',
+      hash: hashOfSecret('secret'),
+      ttlMs: null,
+      note: '',
+    } as const;
+    void service.privileges.change(STRANGER, token);
+    clock.runDeferred();
+    const outcome = outcomeOf(
+      service.privileges.requireUser({ ...STRANGER, authorization: 'Bearer new.secret' }),
+    );
+    node.release();
+    expect(await outcome).toBe('ok');
+  });
+
   it('verifies a wrong password only once, even if other users change meanwhile', async () => {
     const { service, change } = await setUp();
     using fits = vi.spyOn(Passwords.prototype, 'fits');

@@ -6,6 +6,7 @@ import { ScriptedRun } from '../scripted-run.test.support.ts';
 import type { StoreNode } from '../store-program.ts';
 import { chooseQuietWork } from './choose-quiet-work.ts';
 import { playQuietPhase } from './quiet-phase.ts';
+import { measuringMs } from './time-limits.ts';
 
 const PUT: QuietWork = { type: 'put', node: 'leader', afterMs: 100 };
 const LEASE: QuietWork = { type: 'lease', node: 'leader', afterMs: 100, ttlMs: 500 };
@@ -16,7 +17,7 @@ async function violationOf(
   impair: (leader: StoreNode, follower: StoreNode) => void = () => undefined,
 ): Promise<Violation | null> {
   const { world } = await ScriptedRun.start({ size: 3, forwardProposals: true, quietWork });
-  world.scheduler.schedule(world.plan.electionTimeoutMs + 50, () =>
+  world.scheduler.schedule(world.plan.electionTimeoutMs + measuringMs(world.plan) + 50, () =>
     impair(world.leader as StoreNode, world.find('follower') as StoreNode),
   );
   await playQuietPhase(world);
@@ -38,9 +39,9 @@ describe('the quiet phase', () => {
     expect(violation?.message).toMatch(/the answer of \S+ to a get/);
   });
 
-  it('reports a watch event that one follower does not deliver', async () => {
+  it('reports a write that one follower does not apply', async () => {
     const violation = await violationOf([PUT], (_, follower) => follower.pause());
-    expect(violation?.message).toContain('the event for the put');
+    expect(violation?.message).toContain('the put of quiet/0 on');
   });
 
   it('reports a late expiry', async () => {

@@ -18,7 +18,15 @@ import { changesOf } from '../../system/wire-calls.ts';
 import type { QuietWork } from '../plan.ts';
 import type { StoreNode } from '../store-program.ts';
 import type { StoreWorld } from '../store-world.ts';
-import { answerDuringPauseMs, answerMs, eventMs, leaseMs, sessionMs } from './time-limits.ts';
+import {
+  answerDuringPauseMs,
+  answerMs,
+  earlyAnswerMs,
+  leaseMs,
+  measuringMs,
+  sessionMs,
+  unwatchedMs,
+} from './time-limits.ts';
 
 const PREFIX = 'quiet/';
 /** This wait is long, so that no progress notification wakes a node. */
@@ -40,6 +48,8 @@ export async function playQuietPhase(world: StoreWorld): Promise<void> {
 class QuietPhase {
   readonly #world: StoreWorld;
   readonly #members: readonly StoreNode[];
+  /** The members with a watch. The others hear of a commit only by a heartbeat, or if their own client waits for it. */
+  readonly #watched: readonly StoreNode[];
   readonly #cluster: string;
   /** The events that the watches have reported, in the format of `eventName`. */
   readonly #events = new Set<string>();
@@ -48,6 +58,7 @@ class QuietPhase {
   constructor(world: StoreWorld) {
     this.#world = world;
     this.#members = members(world);
+    this.#watched = this.#members.filter((node) => node === world.leader || world.random.chance(0.5));
     this.#cluster = describeCluster(world);
   }
 
@@ -55,8 +66,12 @@ class QuietPhase {
     const world = this.#world;
     world.note('the quiet phase begins');
     // A leadership transfer or a message from before the healing may still be under way.
-    await world.pass(world.plan.electionTimeoutMs);
-    for (const node of this.#members) this.#watch(node);
+    await world.pass(world.plan.electionTimeoutMs + measuringMs(world.plan));
+    for (const node of this.#members) {
+      if (this.#watched.includes(node)) this.#watch(node);
+      // The simulator keeps a watch of its own on every node, which must not make this one hear of commits sooner.
+      else if (node.process?.node) node.process.node.awaitsCommits = () => false;
+    }
     for (const [position, piece] of work.entries()) {
       await world.pass(piece.afterMs);
       if (world.violation !== null || this.#isDisturbed) break;
@@ -89,15 +104,29 @@ class QuietPhase {
       case 'get-during-pause':
         return this.#readDuringPause(leader, key);
       case 'put':
-        this.#demandEvents('put', key, 0);
-        await this.#call(node, { op: 'put', key: Buffer.from(key), value: Buffer.from(key) });
-        return;
+        return this.#put(node, leader, key);
       case 'lease':
         // The lease must outlive the answer to its grant and the put that uses it.
         return this.#expireLease(node, key, Math.max(work.ttlMs, Math.ceil(2 * answerMs(plan))));
       case 'session':
         return this.#expireSession(node, leader);
     }
+  }
+
+  async #put(node: StoreNode, leader: StoreNode, key: string): Promise<void> {
+    const { plan } = this.#world;
+    const revisionOn = ({ process }: StoreNode): number => process?.status(false)?.revision ?? 0;
+    const before = revisionOn(leader);
+    for (const member of this.#members)
+      this.#demand(
+        `the put of ${key} on ${member.host}`,
+        unwatchedMs(plan),
+        () => revisionOn(member) > before,
+      );
+    this.#demandEvents('put', key, 0);
+    const voters = leader.configuration?.configuration.voters ?? [];
+    const withinMs = voters.length <= 3 && voters.includes(node.id) ? earlyAnswerMs(plan) : answerMs(plan);
+    await this.#call(node, { op: 'put', key: Buffer.from(key), value: Buffer.from(key) }, withinMs);
   }
 
   /**
@@ -177,12 +206,11 @@ class QuietPhase {
     );
   }
 
-  /** Every member must commit, apply and report a change that is written within `writtenMs`. */
+  /** Every member with a watch must commit, apply and report a change that is written within `writtenMs`. */
   #demandEvents(change: 'put' | 'expiry', key: string, writtenMs: number): void {
-    const { plan, leader } = this.#world;
-    for (const node of this.#members) {
+    for (const node of this.#watched) {
       const name = eventName(change, key, node);
-      this.#demand(name, writtenMs + eventMs(plan, node === leader), () => this.#events.has(name));
+      this.#demand(name, writtenMs + answerMs(this.#world.plan), () => this.#events.has(name));
     }
   }
 

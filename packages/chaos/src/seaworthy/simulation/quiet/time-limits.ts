@@ -13,6 +13,8 @@ const SYNC_MS = 1.2;
  */
 const SYNCS_PER_WRITE = 6;
 const TICKS_PER_HEARTBEAT = 5;
+const DISTANT_MS = 5;
+const MEASURED_ROUND_TRIPS = 7;
 const LEASE_LATE_MS = 100;
 const MIN_SESSION_LATE_MS = 2_000;
 
@@ -32,9 +34,23 @@ export function answerDuringPauseMs(plan: Plan): number {
   return answerMs(plan) + plan.heartbeatMs / TICKS_PER_HEARTBEAT;
 }
 
-/** The time limit from sending a write until a node reports its watch event. */
-export function eventMs(plan: Plan, isLeader: boolean): number {
-  return answerMs(plan) + (isLeader ? 0 : plan.heartbeatMs);
+/**
+ * The time limit for a write through a voter, in a cluster of at most three voters. A distant follower needs only one
+ * round trip to the leader, unless the leader uses leases.
+ */
+export function earlyAnswerMs(plan: Plan): number {
+  const roundTripMs = plan.site?.roundTripMs ?? 0;
+  return answerMs(plan) - (roundTripMs >= DISTANT_MS && plan.leaseDrift === null ? roundTripMs : 0);
+}
+
+/** The time that a new leader needs to find out which followers are distant. */
+export function measuringMs({ site, heartbeatMs }: Plan): number {
+  return MEASURED_ROUND_TRIPS * ((site?.roundTripMs ?? 0) + heartbeatMs);
+}
+
+/** The time limit from sending a write until a follower without watches has applied it. */
+export function unwatchedMs(plan: Plan): number {
+  return answerMs(plan) + plan.heartbeatMs;
 }
 
 /**
