@@ -52,6 +52,7 @@ type EntryState = { readonly login?: number; readonly whyEnded?: string | null }
  * for ever if the server hangs, so the page is also blanked at once.
  */
 export function endLogin(whyEnded: string | null): void {
+  if (hasLoginEnded.peek()) return;
   header = null;
   hasLoginEnded.value = true;
   clearEntry({ whyEnded });

@@ -114,6 +114,8 @@ describeLivePage('the end of a login', { nodes: 1 }, (live) => {
     // A browser stays on the page after this status, as it does while the server hangs.
     await live.page.route(`${live.url}/`, (route) => route.fulfill({ status: 204 }), { times: 1 });
     await live.press('Log out');
+    // The page goes on asking who the user is. The answer must not end the login again, with another reason.
+    for (let count = 0; count < 2; count++) await live.page.waitForResponse(`${live.url}/v1/access`);
     await live.page.getByText('You are logged out').waitFor();
     expect(await onScreen()).not.toMatch(SECRETS);
   });
