@@ -45,7 +45,7 @@ export class Distances {
   received(from: NodeId, message: Message): void {
     if (message.type !== 'heartbeat-response') return;
     const timing = this.#timings.get(from);
-    if (timing?.timed == null || message.round < timing.timed.round) return;
+    if (!timing?.timed || message.round < timing.timed.round) return;
     const isSlow = this.#clock.monotonicNow() - timing.timed.sinceMs >= FAR_FROM_MS;
     timing.slow = isSlow ? (timing.slow ?? 0) + 1 : 0;
     timing.timed = null;

@@ -1,5 +1,5 @@
 import { RaftError } from '../errors.ts';
-import type { Effect, GiveEntriesEffect, LoadEntriesEffect } from '../raft/effect.ts';
+import type { Effect } from '../raft/effect.ts';
 import type { Input } from '../raft/input.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
 import type { Message } from '../raft/message.ts';
@@ -28,6 +28,7 @@ import { watchSlowElections } from './slow-elections.ts';
 import { statusOf } from './status.ts';
 import { SnapshotSchedule } from './snapshot-schedule.ts';
 import { snapshotPositionOf, Snapshots, type SnapshotHost } from './snapshots.ts';
+import { readStoredEntries } from './stored-entries.ts';
 import { Ticker } from './ticker.ts';
 import { Transfers } from './transfers.ts';
 import type { NodeEvent, NodeInspection, NodeOptions, NodeStatus, NodeWarning, StepWatch } from './types.ts';
@@ -43,6 +44,7 @@ export class RaftNode<Result> {
   readonly #raft: Raft;
   readonly #onStep: StepWatch | undefined;
   readonly #applier: Applier<Result>;
+  readonly #host: SnapshotHost;
   readonly #snapshots: Snapshots;
   readonly #proposals: Proposals<Result>;
   readonly #reads = new PendingReads();
@@ -115,7 +117,7 @@ export class RaftNode<Result> {
       },
       2 * config.electionTicks,
     );
-    const host: SnapshotHost = {
+    this.#host = {
       step: (input) => this.#step(input),
       emit: (event) => this.#emit(event),
       fail: (error) => this.#fail(error),
@@ -125,7 +127,7 @@ export class RaftNode<Result> {
       onRested: () => this.#snapshotIfDue(),
       raft: this.#raft,
     };
-    this.#snapshots = new Snapshots(options, host, config.seed);
+    this.#snapshots = new Snapshots(options, this.#host, config.seed);
     this.#onStep = options.watchSteps?.(this.inspect());
   }
 
@@ -396,13 +398,8 @@ export class RaftNode<Result> {
         this.#lookForRemoval();
         return;
       case 'load-entries':
-        this.#readEntries(effect, (entries) =>
-          this.#step({ type: 'entries-loaded', to: effect.to, from: effect.from, entries }),
-        );
-        return;
       case 'give-entries':
-        this.#readEntries(effect, (found) => this.#giveEntries(effect, found));
-        return;
+        return readStoredEntries(effect, this.#options, this.#host);
       case 'compact':
         this.#options.logStore.compact(effect.through).catch((error: unknown) => this.#fail(error));
         return;
@@ -445,20 +442,6 @@ export class RaftNode<Result> {
         // return value.
         return;
     }
-  }
-
-  #readEntries(
-    { from, through, maxBytes }: LoadEntriesEffect | GiveEntriesEffect,
-    then: (entries: readonly Entry[] | null) => void,
-  ): void {
-    this.#options.logStore.read(from, through, maxBytes).then(then, (error: unknown) => this.#fail(error));
-  }
-
-  #giveEntries({ to, from, entriesTerm }: GiveEntriesEffect, found: readonly Entry[] | null): void {
-    const entries = found?.filter(({ term }) => term === entriesTerm) ?? [];
-    const { term } = this.#raft.view();
-    if (entries.length > 0 && !this.#halted)
-      this.#options.transport.send(to, { type: 'entries-response', term, from, entries });
   }
 
   #awaitDurable(sequence: number, write: Promise<void>): void {
