@@ -49,8 +49,8 @@ export class LogTimeTicker {
    * TTL may still change, because a leader's settings are applied only after its election.
    */
   #sessionTtlMs: number | null = null;
-  /** Whether an entry that the lease check proposed is in flight. */
-  #isWriting = false;
+  /** The time of the newest entry that the lease check has in flight, or null if it has none. */
+  #writing: number | null = null;
   /**
    * The monotonic time of the next lease check, if that check is far off. It is kept because an applied entry may
    * require an earlier check.
@@ -72,7 +72,7 @@ export class LogTimeTicker {
   /** Call when this node becomes leader. */
   start(): void {
     this.stop();
-    this.#isWriting = false;
+    this.#writing = null;
     this.#checkSessions();
     this.#checkLeases();
   }
@@ -109,11 +109,16 @@ export class LogTimeTicker {
     this.#cancelLeaseCheck();
     this.#wakeAt = delayMs > LEASE_CHECK_MS ? clock.monotonicNow() + delayMs : null;
     this.#cancelLeaseCheck = clock.schedule(delayMs, () => {
-      const leftMs = this.#writeAt - now();
+      const [writeAt, time] = [this.#writeAt, now()];
+      const leftMs = writeAt - time;
       this.#checkLeases(Math.min(MAX_CHECK_MS, Math.max(LEASE_CHECK_MS, leftMs)));
-      if (leftMs > 0 || this.#isWriting) return;
-      this.#isWriting = true;
-      writeTime(() => (this.#isWriting = false));
+      // An entry in flight is enough only if its time is late enough. Waiting for an earlier one would delay an expiry
+      // by up to a round trip.
+      if (leftMs > 0 || (this.#writing ?? -Infinity) >= writeAt) return;
+      this.#writing = time;
+      writeTime(() => {
+        if (this.#writing === time) this.#writing = null;
+      });
     });
   }
 }
