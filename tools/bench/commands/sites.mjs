@@ -1,9 +1,9 @@
 // @ts-check
 // Compares Seaworthy with etcd under realistic conditions: on a cloud disk, and across three regions. Measures puts and
-// linearizable gets with 1 and 64 in flight, the disk writes per put, and the duration of a failover. Limiting the disk
-// requires root on Linux.
-// npx nx run tools:bench sites [--only disk,regions] [--rounds 5] [--seconds 2] [--heat 2: for each load] [--kills 5]
-//   [--etcd PROGRAM] [--against DIRECTORY: another built checkout, as a third column] [--dir DIRECTORY]
+// linearizable gets with 1 and 64 in flight, the disk writes per put, and the duration of a failover. The part `follower`
+// measures puts, gets and watch events for a client in a follower's region. Limiting the disk requires root on Linux.
+// npx nx run tools:bench sites [--only disk,regions,follower] [--rounds 5] [--seconds 2] [--heat 2: for each load]
+//   [--kills 5] [--etcd PROGRAM] [--against DIRECTORY: another built checkout, as a third column] [--dir DIRECTORY]
 //   [--short: runs too briefly to measure, and skips the disk if it cannot be limited]
 import { mkdtemp } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,6 +16,7 @@ import { startOther, startSeaworthy } from '../clusters/seaworthy.mjs';
 import { chosen, SHORT } from '../flags.mjs';
 import { measureGroup, spread } from '../measure-group.mjs';
 import { pairedRatio } from '../report.mjs';
+import { BESIDE_FOLLOWER, measureBesideFollower } from '../sites/beside-follower.mjs';
 import { NoDiskLimitError } from '../sites/cloud-disk.mjs';
 import { timeFailover } from '../sites/failover.mjs';
 import { SITES } from '../sites/sites.mjs';
@@ -55,7 +56,7 @@ const { values: flags } = parseArgs({
   },
 });
 const defaults = flags.short ? SHORT : FULL;
-const sites = chosen('--only', flags.only, SITES);
+const sites = chosen('--only', flags.only, { ...SITES, follower: BESIDE_FOLLOWER });
 const kills = positive('--kills', flags.kills ?? defaults.kills);
 const lengths = {
   rounds: positive('--rounds', flags.rounds ?? defaults.rounds),
@@ -73,8 +74,14 @@ async function measureSites({ directory, etcd }) {
   const etcdFlags = ['--election-timeout', String(ELECTION_TIMEOUT_MS)];
   if (etcd !== undefined) stores.push((at, options) => etcd.start(at, { ...options, flags: etcdFlags }));
   if (flags.against !== undefined) stores.push(startOther(flags.against));
-  for (const { title, place } of sites) {
+  for (const site of sites) {
+    const { title, place } = site;
     console.log(`\n${title}`);
+    if (site === BESIDE_FOLLOWER) {
+      const options = { ...lengths, directory, isShort: flags.short };
+      console.table(await measureBesideFollower(stores.map(place), options));
+      continue;
+    }
     try {
       await measureLoads(stores.map(place), directory);
       await measureFailovers(stores.map(place), await mkdtemp(join(directory, 'failover-')));

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 
 import { etcdTarget } from '../etcd/target.mjs';
 import { floorTarget } from '../floor/target.mjs';
+import { httpTarget } from './http-target.mjs';
 import { natsTarget } from './nats-target.mjs';
 import { zooKeeperTarget } from './zookeeper-target.mjs';
 
@@ -16,6 +17,8 @@ export async function makeTarget({ system, checkout, ...where }) {
       return floorTarget(where);
     case 'seaworthy':
       return (await clientOf(checkout)).seaworthyTarget({ ...where, timeoutMs: TIMEOUT_MS });
+    case 'http':
+      return httpTarget(where);
     case 'etcd':
       return etcdTarget(where);
     case 'zookeeper':
@@ -23,7 +26,7 @@ export async function makeTarget({ system, checkout, ...where }) {
     case 'nats':
       return natsTarget(where);
     default:
-      throw new RangeError(`expected floor, seaworthy, etcd, zookeeper or nats, got ${system}`);
+      throw new RangeError(`expected floor, seaworthy, http, etcd, zookeeper or nats, got ${system}`);
   }
 }
 

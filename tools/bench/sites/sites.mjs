@@ -10,7 +10,7 @@ import { CloudDisk, diskOf, findHierarchy } from './cloud-disk.mjs';
 import { distantLink } from './distant-link.mjs';
 
 const WRITES_PER_SECOND = 300;
-const ROUND_TRIP_MS = 30;
+export const ROUND_TRIP_MS = 30;
 
 /**
  * @typedef {import('node:child_process').ChildProcess} ChildProcess
@@ -25,7 +25,8 @@ const ROUND_TRIP_MS = 30;
  * @property {() => number} [diskWrites] the write requests so far, as the mean of the nodes.
  * @property {() => void} [afterHeat]
  *
- * @typedef {(directory: string, options?: { advertise?: (port: number) => Promise<number> }) => Promise<Cluster>} Start
+ * @typedef {(port: number) => Promise<number>} Advertise
+ * @typedef {(directory: string, options?: { advertise?: Advertise, advertiseClients?: Advertise }) => Promise<Cluster>} Start
  * @typedef {{ title: string, place: (start: Start) => Start }} Site
  */
 
@@ -60,12 +61,13 @@ function onCloudDisks(start) {
 }
 
 /** @type {Site['place']} */
-function inRegions(start) {
-  return async (directory) => {
+export function inRegions(start) {
+  return async (directory, options) => {
     /** @type {{ close: () => void }[]} */
     const links = [];
     let roundTripMs = 0;
     const cluster = await start(directory, {
+      ...options,
       async advertise(port) {
         const link = await distantLink(port, () => roundTripMs);
         links.push(link);

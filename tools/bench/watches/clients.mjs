@@ -1,5 +1,8 @@
-import { connect } from '@seaworthy/client';
-import { fieldsIn, putRequest, watchRequest } from '@seaworthy/test-support/clients';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { pathToFileURL } from 'node:url';
+
+import { fieldsIn, HttpClient, putRequest, watchRequest } from '@seaworthy/test-support/clients';
 
 import { startSeaworthy, startWithEtcdApi } from '../clusters/seaworthy.mjs';
 import { GrpcConnection } from '../etcd/grpc-connection.mjs';
@@ -23,7 +26,10 @@ export function watchedSystems(etcd) {
 }
 
 /** Opens a client for the native protocol. Its puts go through the client library. */
-async function openSeaworthy({ endpoints, leader }) {
+export async function openSeaworthy({ endpoints, leader, target: { checkout } }) {
+  const { connect } = await (checkout === undefined
+    ? import('@seaworthy/client')
+    : import(pathToFileURL(join(checkout, 'packages/client/dist/index.js')).href));
   const kv = await connect({ endpoints, timeoutMs: 30_000 });
   const endpoint = endpoints[await leader()];
   return {
@@ -44,8 +50,26 @@ async function openSeaworthy({ endpoints, leader }) {
   };
 }
 
+/** Opens a client for the HTTP API, which can only listen. */
+export function openHttp({ target }) {
+  const client = new HttpClient(target.endpoint);
+  return {
+    listen: async (onEvent) => {
+      const input = await client.open('GET', `/v1/watch?prefix=${PREFIX}`);
+      createInterface({ input })
+        .on('error', () => undefined)
+        .on('line', (line) => {
+          if (!line.startsWith('data: ')) return;
+          for (const { key, value, encoding } of JSON.parse(line.slice('data: '.length)).changes)
+            onEvent(key, Buffer.from(value, encoding));
+        });
+    },
+    close: () => client.close(),
+  };
+}
+
 /** Opens a client for etcd's API. */
-async function openEtcd({ target }) {
+export async function openEtcd({ target }) {
   const connection = await GrpcConnection.open(target.host, target.port);
   let refused = 0;
   return {

@@ -39,6 +39,8 @@ export interface ServerOptions {
 export interface ServersOptions extends ServerOptions, ClusterOptions {
   /** Whether the servers also listen for the line protocol. */
   readonly lines?: boolean;
+  /** Given a node's client port, returns the port that the node advertises to clients, such as the port of a proxy. */
+  readonly advertiseClients?: (port: number) => Promise<number>;
   /**
    * By default, the start waits for a leader. With access control, use `readiness`, because reading a node's status
    * then needs a login.
@@ -96,11 +98,17 @@ export async function startServers(directory: string, options: ServersOptions = 
   const { flags = [], checkout = REPOSITORY } = options;
   const members = (await freeAddresses(options)).map((addresses, at) => ({ id: `n${at + 1}`, ...addresses }));
   const linePorts = await freePorts(options.lines ? members.length : 0);
+  const advertising: string[][] = [];
+  for (const { client } of members) {
+    const port = await options.advertiseClients?.(Number(client.split(':')[1]));
+    advertising.push(port === undefined ? [] : ['--advertise-clients', `http://${loopback(port)}`]);
+  }
   const list = members.map(({ id, advertised }) => `${id}=${advertised}`).join(',');
   const start = (position: number, from = checkout): ChildProcess => {
     const linePort = linePorts[position];
     const lines = linePort === undefined ? [] : ['--listen-lines', loopback(linePort)];
-    const own = { ...options, checkout: from, flags: ['--cluster', list, ...flags, ...lines] };
+    const ownFlags = ['--cluster', list, ...flags, ...lines, ...(advertising[position] ?? [])];
+    const own = { ...options, checkout: from, flags: ownFlags };
     return spawnServer(directory, members[position] as Member, own);
   };
   const processes = members.map((_, position) => start(position));
