@@ -354,8 +354,8 @@ export class Client extends Keyspace {
           return new WatchCall({ open, timeoutMs: Infinity, signal, request, channel, since, onPage });
         }),
       tryWatch: (body, given) =>
-        this.#watching.probe(this.#channel, (at) =>
-          this.#newCall({ op: 'watch', body }, given, at, detached),
+        this.#watching.probe(this.#channel, body, (request, at) =>
+          this.#newCall(request, given, at, detached),
         ),
       interception: interceptClient(this, this.#settings, this.#end.signal),
       timeoutMs,

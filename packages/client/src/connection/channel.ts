@@ -21,6 +21,8 @@
 //   out why writes get no answer: either they are still being transferred, or the cluster cannot commit them.
 // - leader-finder.ts tries the endpoints and follows leader hints, with the cache in address-book.ts. If the leader is
 //   unreachable, it uses a follower that forwards requests. leader-probe.ts then looks for a direct connection again.
+// - nearest-member.ts moves from a distant leader to a nearby follower, and back if that follower lags. survey.ts
+//   measures the members for it.
 // - cluster-identity.ts refuses a server of another cluster, such as a wiped node that runs alone, and decides when to
 //   switch to a restored cluster.
 // - watch-channels.ts gives watches their own connections, with heartbeats that reveal a dead server. watch-call.ts
@@ -37,6 +39,7 @@ import type { Call } from './call.ts';
 import { LeaderFinder, type LeaderFinderOptions } from './leader-finder.ts';
 import { LeaderProbe } from './leader-probe.ts';
 import type { Link, LinkOwner } from './link.ts';
+import { NearestMember } from './nearest-member.ts';
 import type { ReadyWait } from './pending.ts';
 
 export interface ChannelHooks {
@@ -62,6 +65,7 @@ export class Channel implements LinkOwner {
   readonly #hooks: ChannelHooks;
   readonly #finder: LeaderFinder;
   readonly #probe: LeaderProbe;
+  readonly #nearest: NearestMember;
   readonly #readyWaits = new Set<ReadyWait>();
   /** Links that accept no new calls but still await replies. */
   readonly #draining = new Set<Link>();
@@ -93,7 +97,11 @@ export class Channel implements LinkOwner {
       },
     });
     this.#probe = new LeaderProbe(options, (link) => {
-      this.#moveTo(link);
+      this.#moveTo(link, `${link.endpoint} is the leader and can be reached`);
+    });
+    this.#nearest = new NearestMember(options, {
+      onMove: (link, reason) => this.#moveTo(link, reason),
+      onLeader: (node) => hooks.onLeader(node),
     });
   }
 
@@ -117,6 +125,11 @@ export class Channel implements LinkOwner {
   /** Whether the server answers other calls, but not the writes. */
   get hasStuckWrites(): boolean {
     return this.#current?.hasStuckWrites === true;
+  }
+
+  /** Whether the channel uses a follower in place of the leader. */
+  get isForwarding(): boolean {
+    return this.#current?.isForwarding === true;
   }
 
   submit(call: Call): void {
@@ -162,6 +175,7 @@ export class Channel implements LinkOwner {
     this.#closed = true;
     this.#finder.stop();
     this.#probe.stop();
+    this.#nearest.stop();
     this.#pause?.();
     for (const cancel of this.#delays.values()) cancel();
     for (const link of this.#draining) link.close();
@@ -181,6 +195,8 @@ export class Channel implements LinkOwner {
       this.#finder.succeeded();
       this.#pauses = 0;
       if (link.isForwarding) this.#probe.poll();
+      // A channel for serializable reads keeps its server, because the next one might return older data.
+      if (this.#options.leader || call.request.op === 'watch') this.#nearest.poll();
     }
     if (!call.settled) {
       const verdict = call.receive(reply);
@@ -256,7 +272,10 @@ export class Channel implements LinkOwner {
   /** Pauses, or leaves the server, if the error is about the server and not about the request. */
   #reactToRefusal(link: Link, refusal: ErrorReply): void {
     const error = new SeaworthyError(refusal.code, `${link.endpoint}: ${refusal.message}`);
-    if (refusal.code === 'busy') this.#pauseSending();
+    if (refusal.code === 'busy') {
+      this.#pauseSending();
+      this.#nearest.doubt();
+    }
     if (refusal.code !== 'not_leader' && refusal.code !== 'shutting_down') return;
     this.#leave(link, error);
     this.#draining.add(link);
@@ -277,24 +296,24 @@ export class Channel implements LinkOwner {
     this.#failure = undefined;
     this.#hooks.onConnect(link.endpoint, welcome);
     if (welcome.leader !== null) this.#hooks.onLeader(welcome.leader);
-    if (link.isForwarding) this.#probe.begin(welcome);
+    if (link.isForwarding && !this.#nearest.hasChosen(link)) this.#probe.begin(welcome);
+    else this.#nearest.begin(link);
     for (const wait of this.#readyWaits) wait.succeed();
     this.#readyWaits.clear();
     this.#flushSoon();
   }
 
-  /** Switches from a forwarding follower to `link`, which leads to the leader. */
-  #moveTo(link: Link): void {
-    const follower = this.#current;
-    if (follower !== undefined) {
-      this.#leave(
-        follower,
-        new SeaworthyError('unavailable', `${link.endpoint} is the leader and can be reached`),
-      );
-      this.#draining.add(follower);
-      this.#drained(follower);
-    }
+  /** Switches to `link` although the link in use still works. The calls that are open there may finish. */
+  #moveTo(link: Link, reason: string): void {
+    const old = this.#current;
+    const error = new SeaworthyError('unavailable', reason);
+    if (old !== undefined) this.#leave(old, error);
     this.#use(link);
+    if (old === undefined) return;
+    this.#draining.add(old);
+    // A watch never finishes, so it is resumed on the new link as after a failure.
+    if (this.#options.leader) this.#drained(old);
+    else old.abort(error);
   }
 
   #leave(link: Link, error: SeaworthyError): void {
@@ -302,6 +321,7 @@ export class Channel implements LinkOwner {
     book.cluster.markSeen(ports.clock.monotonicNow());
     this.#current = undefined;
     this.#probe.stop();
+    this.#nearest.stop();
     this.#failure = error;
     if (link.welcome !== undefined) this.#hooks.onDisconnect(link.endpoint, link.welcome, error);
   }

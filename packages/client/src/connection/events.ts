@@ -1,8 +1,8 @@
-/** The events of a client's connection to the leader. */
+/** The events of a client's connection to the leader, or to the follower that forwards to it. */
 export interface ClientEvents {
   /** A connection is in use. */
   connect: { readonly endpoint: string; readonly node: string };
-  /** The connection is no longer in use: it failed, or its server no longer leads. */
+  /** The connection is no longer in use: it failed, its server no longer leads, or another member answers sooner. */
   disconnect: { readonly endpoint: string; readonly node: string; readonly reason: string };
   /** The servers report a new leader. */
   leaderChange: { readonly leader: string; readonly previous: string | null };

@@ -39,6 +39,15 @@ export class FailureDetector {
     return this.#progressAt;
   }
 
+  get roundTripMs(): number {
+    return this.#roundTripMs;
+  }
+
+  /** Records the time of an answer that does not count as progress. */
+  noteRoundTrip(tookMs: number): void {
+    this.#roundTripMs = Math.min(this.#roundTripMs, tookMs);
+  }
+
   /**
    * Records an answer. `bytes` is the combined size of the request and its answer. It is used to detect a backlog: many
    * calls can saturate the link even if each of them is transferred quickly.
@@ -47,7 +56,7 @@ export class FailureDetector {
     if (bytes >= BACKLOG_CALL_BYTES && now - sentAt >= BACKLOG_MS) this.#slowTransferAt = now;
     this.#progressAt = now;
     this.#partialSince = undefined;
-    this.#roundTripMs = Math.min(this.#roundTripMs, now - sentAt);
+    this.noteRoundTrip(now - sentAt);
   }
 
   notePart(now: number): void {

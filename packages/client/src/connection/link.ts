@@ -40,6 +40,12 @@ export interface LinkOwner {
   onClose(link: Link, error: SeaworthyError, lost: readonly Call[]): void;
 }
 
+/** The reply to {@link Link.ask}. */
+interface TimedReply {
+  readonly reply: Reply;
+  readonly tookMs: number;
+}
+
 /** Backpressure: the link sends nothing more while its socket holds at least this many unsent bytes. */
 const MAX_UNSENT_BYTES = 8_388_608;
 /** A timer this late means that the process was paused; replies may be waiting unread. */
@@ -65,6 +71,8 @@ export class Link {
   readonly #attemptTimeoutMs: number;
   readonly #socket: Socket;
   readonly #inFlight = new InFlight();
+  /** The open requests of {@link Link.ask}, by id. */
+  readonly #asked = new Map<number, (reply?: Reply) => void>();
   readonly #stuckWrites = new StuckWrites(this.#inFlight);
   readonly #joiner = new FrameJoiner();
   readonly #detector: FailureDetector;
@@ -108,6 +116,20 @@ export class Link {
 
   get waiting(): number {
     return this.#inFlight.size;
+  }
+
+  /** The unanswered calls. */
+  get calls(): readonly Call[] {
+    return this.#inFlight.calls();
+  }
+
+  get isOpen(): boolean {
+    return !this.#closed;
+  }
+
+  /** The shortest time that any answer on this link took. */
+  get roundTripMs(): number {
+    return this.#detector.roundTripMs;
   }
 
   /** How many calls may be sent now. */
@@ -167,6 +189,27 @@ export class Link {
     const last = calls.at(-1);
     if (this.#timed === undefined && last?.changes === true) this.#timed = { call: last, since: now };
     if (this.#timer === undefined) this.#armTimer(this.#attemptTimeoutMs);
+  }
+
+  /**
+   * Sends a request that only examines the server, and resolves with undefined if the link ends first. Its reply is no
+   * sign of life, because a server that is cut off from its cluster still answers some of these requests.
+   */
+  ask(bytes: Uint8Array): Promise<TimedReply | undefined> {
+    if (this.#closed) return Promise.resolve(undefined);
+    const { clock } = this.#ports;
+    const id = this.#inFlight.newId();
+    const sentAt = clock.monotonicNow();
+    return new Promise((resolve) => {
+      this.#asked.set(id, (reply) => {
+        this.#asked.delete(id);
+        if (reply === undefined) return resolve(undefined);
+        const tookMs = clock.monotonicNow() - sentAt;
+        this.#detector.noteRoundTrip(tookMs);
+        resolve({ reply, tookMs });
+      });
+      this.#transmit(encodeItems(FRAME_REQUESTS, [{ id, bytes }]));
+    });
   }
 
   /**
@@ -250,7 +293,11 @@ export class Link {
 
   #onReply(id: number, reply: Reply, replyBytes: number): void {
     const call = this.#inFlight.get(id);
-    if (call === undefined) throw new WireError('invalid_request', `a reply to no open request (${id})`);
+    if (call === undefined) {
+      const settle = this.#asked.get(id);
+      if (settle === undefined) throw new WireError('invalid_request', `a reply to no open request (${id})`);
+      return settle(reply);
+    }
     checkReply(call.request.op, reply);
     // A watch is answered when something changes, so its delay says nothing about the link.
     const bytes = call.request.op === 'watch' ? 0 : call.bytes.length + replyBytes;
@@ -323,6 +370,7 @@ export class Link {
     if (this.#closed) return false;
     this.#closed = true;
     this.#timer?.();
+    for (const settle of this.#asked.values()) settle();
     return true;
   }
 }

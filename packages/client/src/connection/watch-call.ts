@@ -1,8 +1,10 @@
 import type { Settings } from '../options.ts';
-import { encodeWatch, restampWatch, type Answer, type Reply, type Request } from '../wire/index.ts';
+import { decodeWatch, encodeCommand, encodeWatch, restampWatch } from '../wire/index.ts';
+import type { Answer, Reply, Request } from '../wire/index.ts';
 import { Call, type CallOptions, type Verdict } from './call.ts';
 import type { Channel } from './channel.ts';
 import type { DeadlineQueue } from './deadline-queue.ts';
+import type { Link } from './link.ts';
 import type { Pending } from './pending.ts';
 
 export interface WatchCallOptions extends Omit<CallOptions, 'toResult'> {
@@ -27,6 +29,11 @@ export class WatchCall extends Call {
     this.#next = since;
     this.#onPage = onPage;
     this.#channel = options.channel;
+  }
+
+  /** The first revision whose changes the watch has not received. */
+  get next(): number {
+    return this.#next;
   }
 
   get isPaused(): boolean {
@@ -72,6 +79,24 @@ export class WatchCall extends Call {
     this.#onPage(reply.answer);
     return 'open';
   }
+}
+
+/**
+ * Whether the server of `link` has the history that the watches among `calls` need. Their present server keeps
+ * compacted changes for them, and knows that a quiet watch has missed nothing. Another server would end them with
+ * `compacted`.
+ */
+export async function canResume(calls: readonly Call[], link: Link): Promise<boolean> {
+  const watches = calls.filter((call) => call instanceof WatchCall).filter(({ settled }) => !settled);
+  const [oldest] = watches.sort((a, b) => a.next - b.next);
+  if (oldest?.request.op !== 'watch') return true;
+  const body = encodeWatch({
+    ...decodeWatch(oldest.request.body),
+    since: oldest.next,
+    waitMs: 0,
+    stays: false,
+  });
+  return (await link.ask(encodeCommand({ op: 'watch', body })))?.reply.ok === true;
 }
 
 /**

@@ -1,6 +1,8 @@
 import { isSeaworthyError } from '../errors.ts';
+import type { Request } from '../wire/index.ts';
 import type { Call } from './call.ts';
 import type { Channel } from './channel.ts';
+import { emptyRead } from './survey.ts';
 import type { WatchCall } from './watch-call.ts';
 
 /**
@@ -50,10 +52,14 @@ export class WatchChannels {
     return call;
   }
 
-  /** Sends the short watch that `create` returns to the server that will serve the next watch. */
-  async probe(toLeader: Channel, create: (channel: Channel) => Call): Promise<void> {
-    const ask = (channel: Channel): Promise<unknown> => {
-      const call = create(channel);
+  /** Sends the short watch `body` to the server that will serve the next watch. */
+  async probe(
+    toLeader: Channel,
+    body: Uint8Array,
+    create: (request: Request, channel: Channel) => Call,
+  ): Promise<void> {
+    const ask = (channel: Channel, request: Request = { op: 'watch', body }): Promise<unknown> => {
+      const call = create(request, channel);
       channel.submit(call);
       return call.promise;
     };
@@ -63,7 +69,9 @@ export class WatchChannels {
     } catch (error) {
       if (!isSeaworthyError(error) || !['permission_denied', 'unauthenticated'].includes(error.code))
         throw error;
-      // A follower may not have applied a new permission yet, so the leader has the last word.
+      // A follower may not have applied a new permission yet, so the leader has the last word. A follower that
+      // stands in for the leader knows as much after a linearizable read.
+      if (toLeader.isForwarding) await ask(toLeader, emptyRead(false));
       await ask(toLeader);
     }
   }

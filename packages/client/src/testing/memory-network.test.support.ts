@@ -16,6 +16,7 @@ export class MemoryNetwork {
   readonly #clock: VirtualClock;
   readonly #servers = new Map<string, FakeServer>();
   readonly #silent = new Set<string>();
+  readonly #distances = new Map<string, number>();
   readonly #connections = new Set<Connection>();
   /** Addresses in the order they were connected to. */
   readonly dialled: string[] = [];
@@ -40,6 +41,11 @@ export class MemoryNetwork {
     const url = socketUrl(`http://${endpoint}`);
     if (silent) this.#silent.add(url);
     else this.#silent.delete(url);
+  }
+
+  /** Makes each round trip to `endpoint` longer by `roundTripMs`. */
+  distance(endpoint: string, roundTripMs: number): void {
+    this.#distances.set(socketUrl(`http://${endpoint}`), roundTripMs);
   }
 
   /** Connections that the client has not given up. */
@@ -79,7 +85,7 @@ export class MemoryNetwork {
     return {
       send: (frame, onSent) => {
         const copy = frame.slice();
-        this.#clock.schedule(1, () => {
+        this.#clock.schedule(this.#delayMs(url), () => {
           onSent();
           if (!this.#silent.has(url) && this.#servers.has(url)) connection.server?.message(copy);
         });
@@ -89,8 +95,12 @@ export class MemoryNetwork {
     };
   };
 
+  #delayMs(url: string): number {
+    return 1 + (this.#distances.get(url) ?? 0) / 2;
+  }
+
   #soon(connection: Connection, run: () => void): void {
-    this.#clock.schedule(1, () => {
+    this.#clock.schedule(this.#delayMs(connection.url), () => {
       if (connection.open && !this.#silent.has(connection.url)) run();
     });
   }

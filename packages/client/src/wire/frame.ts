@@ -48,6 +48,8 @@ export interface Welcome {
   readonly traces?: boolean;
   /** Whether a client may pause and resume its watches. */
   readonly pausesWatches?: boolean;
+  /** Whether the server's readiness checks pass. A client moves to a nearby follower only if this is true. */
+  readonly ready?: boolean;
   readonly limits: Limits;
 }
 

@@ -1,15 +1,12 @@
-import type { Membership } from '@seaworthy/replica/internal';
-
 import type { NativeApiOptions } from '../api/native/native-api.ts';
+import type { NodeMonitor } from '../health/node-monitor.ts';
 import type { KvStateMachine } from '../machine/kv-state-machine.ts';
-import type { KvNode } from '../service/kv-node.ts';
 import type { FindUrl } from '../service/refusals.ts';
 import type { CompleteOptions } from './server-options.ts';
 
 interface Parts {
-  /** Both `node` and `membership` are null until the server has recovered its data. */
-  readonly node: KvNode | null;
-  readonly membership: Membership | null;
+  /** Its `node` and `membership` are null until the server has recovered its data. */
+  readonly monitor: Pick<NodeMonitor, 'node' | 'membership' | 'readiness'>;
   readonly stateMachine: KvStateMachine;
   readonly findUrl: FindUrl;
 }
@@ -17,8 +14,9 @@ interface Parts {
 /** What a server reports about itself and its cluster in the handshake with a native client. */
 export function handshakeOf(
   { id, clusterId, tracing }: CompleteOptions,
-  { node, membership, stateMachine: { floor }, findUrl }: Parts,
+  { monitor, stateMachine: { floor }, findUrl }: Parts,
 ): ReturnType<NativeApiOptions['welcome']> {
+  const { node, membership } = monitor;
   const { leader = null, voters = [] } = node?.status() ?? {};
   const identity = membership?.memberIdentity?.identity ?? '';
   return {
@@ -29,6 +27,7 @@ export function handshakeOf(
     ...(floor === 0 ? {} : { floor }),
     memberUrls: voters.flatMap((voter) => (voter === node?.id ? [] : (findUrl(voter) ?? []))),
     leader,
+    ready: monitor.readiness().every(({ ok }) => ok),
     ...(tracing ? { traces: true } : {}),
   };
 }

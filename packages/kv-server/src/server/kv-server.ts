@@ -142,8 +142,7 @@ export class KvServer {
     this.#native = new NativeApi({
       service: this.#service,
       clock,
-      welcome: () =>
-        handshakeOf(options, { node: this.node, membership: this.#member.membership, stateMachine, findUrl }),
+      welcome: () => handshakeOf(options, { monitor: this.#monitor, stateMachine, findUrl }),
       onViolation: ({ remote, code, reason }) =>
         options.onWarning({ component: 'clients', code: String(code), message: `${remote}: ${reason}` }),
     });
