@@ -72,9 +72,10 @@ export class StoreWorld extends World<KvServer, Plan> {
   connect(client: number, loop: EventLoop, url: string, handlers: SocketHandlers): Connection {
     const number = Number(/n(\d+)/.exec(url)?.[1]);
     const node = this.nodes[number - 1] as StoreNode;
+    const distanceMs = this.distanceMs(loop, node.loop);
     const connection: Connection = new Connection(
       {
-        delayMs: () => this.clientDelayMs(),
+        delayMs: () => distanceMs + this.clientDelayMs(),
         reaches: () => !this.#breaks(entry),
         losesAnswer: () => (entry.hasGap ||= this.losesAnswers),
         // Otherwise a stopping node would keep a timer for a silent connection, and an audit would mistake that timer
@@ -88,7 +89,7 @@ export class StoreWorld extends World<KvServer, Plan> {
     );
     const entry: OpenConnection = { node: number, connection, hasGap: false };
     this.#connections.add(entry);
-    this.scheduler.schedule(this.clientDelayMs(), () => {
+    this.scheduler.schedule(distanceMs + this.clientDelayMs(), () => {
       const native = this.#program.nativeOf(node);
       if (native === null) connection.break(`${node.id} refuses connections`);
       else node.loop.dispatch(`client ${client}`, () => native.accept(connection.clientSocket));

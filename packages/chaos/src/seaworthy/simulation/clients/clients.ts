@@ -11,7 +11,7 @@ import { EventLoop } from '../../../simulator/engine/world/event-loop.ts';
 import { ComputerClock, ProcessClock } from '../../../simulator/engine/world/node-clock.ts';
 import type { Load } from '../plan.ts';
 import { CLIENT_PORT } from '../store-program.ts';
-import { allowanceMs } from '../site/choose-site.ts';
+import { allowanceMs, isDistant, travelMs } from '../site/choose-site.ts';
 import type { StoreWorld } from '../store-world.ts';
 import { DirectClient, type Schedule } from './direct-client.ts';
 import { randomFor, KeysClients, type MakeProcess } from './keys-clients.ts';
@@ -22,6 +22,10 @@ import { TransactionClients } from './transaction-clients.ts';
 
 const TIMEOUT_MS = 3_000;
 const USUAL_LOAD: Load = { pipeline: 1, impatience: 0, valueBytes: 0, operationsPerKey: 40 };
+/** On a distant site, this share of the library's clients is in the region of one node, and far from the others. */
+const SHARE_IN_REGIONS = 2 / 3;
+/** The process number of the client that writes after the cluster is healed. */
+const PROBE = 1_000_000;
 const PROBE_AGAIN_MS = 200;
 /** A client that cancels a call does so within this time. */
 const CANCEL_AFTER_MS = 30;
@@ -73,7 +77,7 @@ export class Clients {
     this.#world = world;
     this.#recorder = recorder;
     this.#load = plan.load ?? USUAL_LOAD;
-    this.#timeoutMs = TIMEOUT_MS + allowanceMs(plan.site);
+    this.#timeoutMs = TIMEOUT_MS + allowanceMs(plan.site) + travelMs(plan.site);
     this.#retries = this.#load.checksRetries === true ? new RetryCheck(world, this.#timeoutMs) : null;
     this.#cancelRandom = new SeededRandom(plan.seed ^ 0x1ea);
     const { operationsPerKey, pipeline } = this.#load;
@@ -159,10 +163,10 @@ export class Clients {
 
   /** Writes through a new client until it succeeds, then calls `onWritten`. */
   probe(onWritten: () => void): void {
-    const [client, loop] = this.#makeClient(1_000_000);
+    const [client, loop] = this.#makeClient(PROBE);
     loop.enter();
     void client.open({
-      process: 1_000_000,
+      process: PROBE,
       nodes: this.#addresses(),
       routing: 'follow',
       timeoutMs: 60_000,
@@ -212,6 +216,10 @@ export class Clients {
     const world = this.#world;
     const { scheduler } = world;
     const loop = new EventLoop(scheduler);
+    // Some clients stay near every node. They can ask one node before it hears from another, and so find stale reads.
+    const place = new SeededRandom((world.plan.seed ^ 0x91ace) + number);
+    if (isDistant(world.plan.site) && number !== PROBE && place.chance(SHARE_IN_REGIONS))
+      world.placeBeside(loop, place.pick(world.nodes.slice(0, world.plan.size)));
     const client = new LibraryClient({
       clock: new ProcessClock(new ComputerClock(scheduler, 0), loop),
       random: random ?? new SeededRandom(world.random.uint32()),

@@ -34,8 +34,7 @@ export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'ele
   const placed = { ...tunedTo(site, plan), site, trialSite };
   // No bulk transactions on a distant site. A client that reads those keys one per page would need minutes, because
   // each page takes a round trip.
-  if (plan.keysLoad !== undefined && site.roundTripMs > NEAR.roundTripMs)
-    placed.keysLoad = { ...plan.keysLoad, bulk: 0 };
+  if (plan.keysLoad !== undefined && isDistant(site)) placed.keysLoad = { ...plan.keysLoad, bulk: 0 };
   if (plan.limits === undefined) return placed;
   // No client could write if its session expired between being opened and being used.
   const sessionTtlMs = Math.max(plan.limits.sessionTtlMs, allowanceMs(site));
@@ -49,6 +48,16 @@ export function withAnySite(plan: Plan, given: Pick<Partial<Plan>, 'site' | 'ele
 export function tunedTo(site: Site, plan: Plan): Plan {
   const neededMs = Math.ceil(ROUND_TRIPS_PER_TIMEOUT * site.roundTripMs);
   return { ...plan, electionTimeoutMs: Math.max(plan.electionTimeoutMs, neededMs) };
+}
+
+/** Whether the site's regions are further apart than the zones of one region. */
+export function isDistant(site: Site | undefined): site is Site {
+  return site !== undefined && site.roundTripMs > NEAR.roundTripMs;
+}
+
+/** The extra time that a client in another region than the leader's may need to find the leader and call it. */
+export function travelMs(site: Site | undefined): number {
+  return isDistant(site) ? Math.ceil(8 * site.roundTripMs) : 0;
 }
 
 /** The extra time that the site may add to a call that needs a session and waits behind another write. */

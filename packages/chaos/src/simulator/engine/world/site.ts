@@ -5,8 +5,8 @@ interface Numbered {
 }
 
 /**
- * The delay that the site adds to a message between two nodes. Messages of other processes, such as clients, get no
- * extra delay.
+ * The delay that the site adds to a message between two nodes. A client counts as the node that it was placed beside.
+ * Messages of other processes get no extra delay.
  */
 export function oneWayDelayMs(site: Site | undefined, from?: Numbered, to?: Numbered): number {
   if (site === undefined || from === undefined || to === undefined) return 0;

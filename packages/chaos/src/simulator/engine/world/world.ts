@@ -159,6 +159,7 @@ export class World<
   readonly #traced = new Map<SimulatedNode<Process>, string>();
   /** The nodes that ran in the current step. */
   readonly #touched: SimulatedNode<Process>[] = [];
+  readonly #neighbours = new Map<EventLoop, SimulatedNode<Process>>();
   #copies = 0;
   #violation: Violation | null = null;
   #steps = 0;
@@ -220,14 +221,26 @@ export class World<
       }
   }
 
-  /** Partitions and the site's delays affect only links between nodes; clients are near every node. */
+  /** Puts the client that runs in `loop` into the region of a node. Any other client is near every node. */
+  placeBeside(loop: EventLoop, node: SimulatedNode<Process>): void {
+    this.#neighbours.set(loop, node);
+  }
+
+  /** The delay that the site adds to a message between two processes. */
+  distanceMs(from: EventLoop, to: EventLoop): number {
+    const placeOf = (loop: EventLoop): SimulatedNode<Process> | undefined =>
+      this.#neighbours.get(loop) ?? this.nodes.find((node) => node.loop === loop);
+    return oneWayDelayMs(this.plan.site, placeOf(from), placeOf(to));
+  }
+
+  /** Partitions affect only links between nodes. */
   #connect(): Connections {
     const nodeOf = (loop: EventLoop): SimulatedNode<Process> | undefined =>
       this.nodes.find((node) => node.loop === loop);
     return new Connections({
       scheduler: this.scheduler,
       delayMs: () => this.clientDelayMs(),
-      distanceMs: (from, to) => oneWayDelayMs(this.plan.site, nodeOf(from), nodeOf(to)),
+      distanceMs: (from, to) => this.distanceMs(from, to),
       isCut: (from, to) => this.cuts.size > 0 && this.cuts.has(`${nodeOf(from)?.host} ${nodeOf(to)?.host}`),
     });
   }
