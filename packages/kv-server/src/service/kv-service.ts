@@ -391,7 +391,8 @@ export class KvService {
     };
     if (!this.#guard.isOn) return go(null);
     const judge = this.#guard.judge.bind(this.#guard, caller, encoded);
-    judgeWrite(this.#leaderTasks.isSettled, (run) => this.#whenUpToDate(respond, run), judge, go);
+    const admitsAtOnce = this.#leads ? this.#leaderTasks.isSettled : this.#guard.mayForwardAtOnce(caller);
+    judgeWrite(admitsAtOnce, (run) => this.#whenUpToDate(respond, run), judge, go);
   }
 
   /**

@@ -4,6 +4,7 @@ import { encodeAccess, type AccessChange } from '../../machine/access/changes.ts
 import { lacksRoot, whyChangeDenied, whyDenied, WRONG_TOKEN } from '../../machine/access/judge.ts';
 import type { Sender } from '../../machine/access/sender.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
+import { rulesAt } from '../../machine/level-rules.ts';
 import { AWAITS_ACCESS, AWAITS_ROOT, refusal } from '../refusals.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
@@ -75,6 +76,19 @@ export class AccessGuard {
   judge(caller: Caller | 'trusted', encoded: Uint8Array, done: OnVerdict): void {
     if (caller === 'trusted') return done(null);
     this.#judge(caller, done, (sender) => whyDenied(this.#machine, sender, this.#command.read(encoded)));
+  }
+
+  /**
+   * Whether a follower may admit the caller's write by its own copy of the rights, which saves a round trip to the
+   * leader. The replicas must check all of it again, and they do not check the expiry of a login. The caller must also
+   * retry if a new right arrives only during the check, and only native clients do so by themselves.
+   */
+  mayForwardAtOnce(caller: Caller): boolean {
+    const { access, level } = this.#machine;
+    if (caller.door !== 'websocket' || !rulesAt(level).checksSenders) return false;
+    const identity = this.authenticator.of(caller);
+    const hasToken = identity !== null && 'by' in identity && identity.by === 'token';
+    return !hasToken || access.tokens.get(identity.credential)?.isLogin !== true;
   }
 
   /** Checks whether the caller has the root role. */

@@ -10,17 +10,17 @@ import type { OnVerdict } from './access-guard.ts';
 const RIGHTS_CHANGED: ErrorReply = refusal('busy', 'the rights were changed a moment ago; try again');
 
 /**
- * Authorises a write before it is proposed. A leader admits a write without a read barrier, because the replicas check
- * the write again. A denial is final, so it does need the barrier: the leader may have been deposed, and may not know
- * about a new token or right.
+ * Authorises a write before it is proposed. With `admitsAtOnce`, as on a leader, a write is admitted without a read
+ * barrier, because the replicas check the write again. A denial is final, so it does need the barrier: this server may
+ * lag or have been deposed, and may not know about a new token or right.
  */
 export function judgeWrite(
-  leads: boolean,
+  admitsAtOnce: boolean,
   whenUpToDate: (run: () => void) => void,
   judge: (done: OnVerdict) => void,
   done: OnVerdict,
 ): void {
-  if (!leads) return whenUpToDate(() => judge(done));
+  if (!admitsAtOnce) return whenUpToDate(() => judge(done));
   judge((denied, sender) => {
     if (denied === null || isRefusalRetryable(denied)) done(denied, sender);
     else whenUpToDate(() => judge((why) => done(why ?? RIGHTS_CHANGED)));

@@ -354,3 +354,50 @@ describe('access control that is turned on while a password is checked', () => {
     expect(machine.sessions).toBe(0);
   });
 });
+
+describe('a follower that forwards a write', () => {
+  const NATIVE: Caller = { ...ANN, door: 'websocket' };
+
+  async function following() {
+    const parts = await setUp();
+    const { clock, node, service, change } = parts;
+    const token = { do: 'add-token', user: 'ann', hash: hashOfSecret('secret'), note: '' } as const;
+    await change({ ...token, id: 'login', ttlMs: 60_000, password: STORED });
+    node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+    const forward = (caller: Caller): Promise<Reply> => {
+      const command = encodeCommand({ op: 'put', key: text('a'), value: text('v') });
+      const reply = new Promise<Reply>((resolve) =>
+        service.execute(command, resolve, { caller, forwardWrites: true }),
+      );
+      clock.runDeferred();
+      return reply;
+    };
+    return { ...parts, forward };
+  }
+
+  it.each([
+    ['does not ask the leader first for a native client', NATIVE, 0],
+    ['asks the leader first for an HTTP client, which would not retry', ANN, 1],
+    [
+      'asks the leader first for a login, which may have expired',
+      { ...NATIVE, authorization: 'Bearer login.secret' },
+      1,
+    ],
+  ])('%s', async (_, caller, barriers) => {
+    const { node, forward, replies } = await following();
+    using read = vi.spyOn(node, 'read');
+    expect((await replies(forward(caller))).map(codeOf)).toEqual(['ok']);
+    expect(read).toHaveBeenCalledTimes(barriers);
+  });
+
+  it('has it refused if its token was revoked by an entry that the follower had not applied', async () => {
+    const { clock, machine, node, service, forward, replies } = await following();
+    node.held = true;
+    void service.privileges.change(ROOT, { do: 'delete-token', id: 'ann' });
+    clock.runDeferred();
+    const sent = forward(NATIVE);
+    expect(machine.access.tokens.get('ann')).toBeDefined();
+    node.release();
+    expect([(await replies(sent)).map(codeOf), machine.revision]).toEqual([['unauthenticated'], 0]);
+  });
+});
