@@ -267,6 +267,10 @@ export class Operators implements OperatorActions {
     for (const [node, { usual, wanted }] of this.#hostPlans) {
       if (!wanted) continue;
       if (node.state !== 'refused') node.launch = usual;
+      // A member that runs without a list admits no node, and tells the operators to restart it with one.
+      const isRunning = node.state === 'up' || node.state === 'starting';
+      if (isRunning && node.launched !== null && namesNoPeer(node.launched) && !namesNoPeer(usual))
+        this.kill(node);
       node.start();
     }
     this.removeLeftovers();
