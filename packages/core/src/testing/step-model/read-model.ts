@@ -62,9 +62,10 @@ export class ReadModel {
     const { before, after } = step;
     const told = received(step, 'read-response');
     if (told !== null) return allow(index >= told.index, step, () => `reads at ${index}, not ${told.index}`);
-    const [asked, ...others] = this.#asked.get(name) ?? [];
-    if (others.length > 0) this.#asked.set(name, others);
-    else this.#asked.delete(name);
+    const waiting = this.#asked.get(name) ?? [];
+    // After a change of the members, a repeated request may be answered at once, while the first one still waits.
+    const asked = nameOf(step) === name ? waiting.pop() : waiting.shift();
+    if (waiting.length === 0) this.#asked.delete(name);
     const confirmed = (configuration: typeof before.configuration): boolean =>
       decides(configuration, (voter) => {
         if (voter === before.id || voter === asked?.follower) return true;
