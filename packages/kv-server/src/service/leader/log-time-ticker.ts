@@ -114,7 +114,8 @@ export class LogTimeTicker {
       this.#checkLeases(Math.min(MAX_CHECK_MS, Math.max(LEASE_CHECK_MS, leftMs)));
       // An entry in flight is enough only if its time is late enough. Waiting for an earlier one would delay an expiry
       // by up to a round trip.
-      if (leftMs > 0 || (this.#writing ?? -Infinity) >= writeAt) return;
+      const { dueAt } = this.#options.stateMachine;
+      if (leftMs > 0 || (this.#writing ?? -Infinity) >= (time >= dueAt ? dueAt : writeAt)) return;
       this.#writing = time;
       writeTime(() => {
         if (this.#writing === time) this.#writing = null;
