@@ -4,9 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { inParallel } from '@seaworthy/test-support';
 
+import { prefixRange } from './clients/etcd.mjs';
 import { keyAt, newKey, PASSWORD, PREFIX, times, TTL_MS, VALUE } from './data.mjs';
 
 const KEYS_PER_TRANSACTION = 1000;
+const READ_AND_WRITE = 2;
 const POLL_MS = 200;
 const CHURN = { revisions: 100, keys: 10 };
 /**
@@ -38,31 +40,51 @@ async function churn(server) {
 
 /** Each lease has one key. */
 export async function addLeases(server) {
-  const { native, http, sizes } = server;
+  const { native, grpcStore, sizes } = server;
   await inParallel(sizes.leases - 1, 64, (at) => native.put(`leased-${at}`, VALUE, { ttlMs: TTL_MS }));
-  server.lease = (await http.post('/v1/leases', { ttlMs: TTL_MS })).lease;
+  server.lease = server.isEtcd ? await grpcStore.grant(TTL_MS) : (await grantAll(server, 1, TTL_MS))[0];
   await native.put('leased', VALUE, { lease: server.lease });
-  assert.equal((await native.leases()).length, sizes.leases);
+  if (!server.isEtcd) assert.equal((await native.leases()).length, sizes.leases);
 }
 
 /** Opens watches on one stream, on keys that no write touches. `toRange` turns a key into the range to watch. */
-export async function addWatches(server, toRange) {
+export function addWatches(server, toRange) {
+  return openWatches(server, server.sizes.watches, () => toRange(newKey(server)));
+}
+
+export async function openWatches(server, count, rangeAt) {
   server.watchStream ??= server.etcd.stream('Watch');
-  await inParallel(server.sizes.watches, 64, async () => {
-    server.watchStream.send({ create_request: toRange(newKey(server)) });
+  await inParallel(count, 64, async (at) => {
+    server.watchStream.send({ create_request: rangeAt(at) });
     const { created, canceled, cancel_reason } = await server.watchStream.next();
     assert.ok(created && !canceled, cancel_reason);
   });
 }
 
 /** Each user has a role and a token, but no password, which would take long to hash. */
-export async function addUsers({ http, sizes }) {
+export async function addUsers({ isEtcd, etcd, http, sizes }) {
   await inParallel(sizes.users - RESERVED_NAMES, 32, async (at) => {
     const [user, role] = [`user-${at}`, `role-${at}`];
+    if (isEtcd) return await addEtcdUser(etcd, user, role);
     await http.post('/v1/roles', { name: role, permissions: [{ prefix: PREFIX, access: 'readwrite' }] });
     await http.post('/v1/users', { name: user, roles: [role] });
     await http.post('/v1/tokens', { user });
   });
+}
+
+/** etcd has no tokens that last, so the user whose rights are measured gets a password. */
+async function addEtcdUser(etcd, user, role) {
+  await etcd.call('RoleAdd', { name: role });
+  await etcd.call('RoleGrantPermission', {
+    name: role,
+    perm: { ...prefixRange(PREFIX), permType: READ_AND_WRITE },
+  });
+  const logsIn = ['root', 'user-0', 'user-1'].includes(user);
+  await etcd.call('UserAdd', {
+    name: user,
+    ...(logsIn ? { password: PASSWORD } : { options: { no_password: true } }),
+  });
+  await etcd.call('UserGrantRole', { user, role });
 }
 
 /**
@@ -70,12 +92,23 @@ export async function addUsers({ http, sizes }) {
  * `server.user` as an ordinary user.
  */
 export async function enableAccessControl(server) {
+  if (server.isEtcd) return await enableEtcdAccessControl(server);
   const { access } = server.native;
   await access.setUser('root', { password: PASSWORD, roles: ['root'] });
   const [root, user] = [await access.createToken('root'), await access.createToken('user-0')];
   await access.enable();
   server.user = { ...(await server.connect(user.token)), token: user.token };
   Object.assign(server, await server.connect(root.token));
+}
+
+async function enableEtcdAccessControl(server) {
+  const { etcd } = server;
+  await addEtcdUser(etcd, 'root', 'root');
+  await etcd.call('AuthEnable');
+  const logIn = async (name) =>
+    server.connect((await etcd.call('Authenticate', { name, password: PASSWORD })).token);
+  server.user = await logIn('user-0');
+  Object.assign(server, await logIn('root'));
 }
 
 export function putAll({ native }, count, entryAt = (at) => [keyAt(at), VALUE]) {

@@ -13,6 +13,9 @@ export function readFlags() {
       watches: { type: 'string', default: '100,10000' },
       users: { type: 'string', default: '100,10000' },
       jobs: { type: 'string', default: '1,10' },
+      'in-flight': { type: 'string', default: '1' },
+      'round-ms': { type: 'string', default: '70' },
+      etcd: { type: 'string' },
       only: { type: 'string', multiple: true },
       dir: { type: 'string' },
     },
@@ -29,5 +32,12 @@ export function readFlags() {
   const factors = values.jobs.split(',').map(Number);
   if (factors.length !== 2 || !factors.every((factor) => factor > 0))
     throw new RangeError(`--jobs: expected SMALL,LARGE, factors of the usual sizes, got ${values.jobs}`);
-  return { small, large, factors, only: values.only, dir: values.dir };
+  const load = { inFlight: countIn(values, 'in-flight'), roundMs: countIn(values, 'round-ms') };
+  return { small, large, factors, load, only: values.only, dir: values.dir, etcd: values.etcd };
+}
+
+function countIn(values, name) {
+  const count = Number(values[name]);
+  if (Number.isInteger(count) && count > 0) return count;
+  throw new RangeError(`--${name}: expected a whole number from 1, got ${values[name]}`);
 }

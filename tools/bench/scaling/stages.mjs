@@ -10,9 +10,13 @@ import { LOCKS } from './rows/locks.mjs';
 import { COMPACTION, MONITORING, WHOLE_STORE } from './rows/maintenance.mjs';
 import { PAGES } from './rows/pages.mjs';
 import { GETS, READS } from './rows/reads.mjs';
-import { variant } from './rows/row.mjs';
+import { serial, variant } from './rows/row.mjs';
+import { SCENES } from './rows/scenes.mjs';
 import { WATCHES } from './rows/watches.mjs';
 import { PUTS, WRITES } from './rows/writes.mjs';
+
+/** etcd rebuilds the permissions of all users whenever one changes, so adding more users would take too long. */
+const MAX_ETCD_USERS = 1000;
 
 /**
  * Each stage adds another kind of data to the servers. The first stage in which the cost of an operation grows
@@ -27,14 +31,18 @@ const STAGES = [
   },
   {
     setUp: (server) => addWatches(server, prefixRange),
-    rows: [...variant(PUTS, 'beside idle watches on prefixes'), ...WATCHES, ...LOCKS],
+    rows: [...variant(PUTS, 'beside idle watches on prefixes'), ...serial(WATCHES), ...LOCKS],
   },
-  { setUp: addUsers, rows: [...MONITORING, ...COMPACTION, ...WHOLE_STORE] },
+  {
+    setUp: addUsers,
+    rows: [...MONITORING, ...serial(COMPACTION), ...WHOLE_STORE],
+    suitsEtcd: ({ users }) => users <= MAX_ETCD_USERS,
+  },
   {
     setUp: enableAccessControl,
     rows: [
       ...variant([...GETS, ...PUTS], 'with access control', (server) => ({ ...server, ...server.user })),
-      ...ACCESS,
+      ...serial(ACCESS),
     ],
   },
 ];
@@ -46,15 +54,17 @@ const JOBS = [...HISTORY, ...EXPIRY, ...WHOLE_STATE, ...MANY_WATCHES].map((job) 
 }));
 
 /**
- * Selects the jobs and rows whose names contain one of the texts. The rows are grouped by stage, and all stages up to
+ * Selects the jobs, scenes and rows whose names contain one of the texts. The rows are grouped by stage, and all stages up to
  * the last selected row are included.
  */
 export function select(texts = ['']) {
   const isSelected = ({ name }) => texts.some((text) => name.includes(text));
-  const stages = STAGES.map(({ setUp, rows }) => ({ setUp, rows: rows.filter(isSelected) }));
+  const narrow = (stage) => ({ ...stage, rows: stage.rows.filter(isSelected) });
+  const stages = STAGES.map(narrow);
+  const scenes = SCENES.map(narrow).filter(({ rows }) => rows.length > 0);
   const last = stages.findLastIndex(({ rows }) => rows.length > 0);
   const jobs = JOBS.filter(isSelected);
-  if (last === -1 && jobs.length === 0)
+  if (last === -1 && scenes.length + jobs.length === 0)
     throw new RangeError(`--only: no row has ${texts.join(' or ')} in its name`);
-  return { stages: stages.slice(0, last + 1), jobs };
+  return { stages: stages.slice(0, last + 1), scenes, jobs };
 }

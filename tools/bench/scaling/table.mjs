@@ -1,13 +1,20 @@
-export function tableHead(small, large) {
+const NAME_COLUMNS = 68;
+
+export function tableHead(small, large, { inFlight }, hasEtcd) {
   const sizes = Object.keys(small).map((name) => `${small[name]} and ${large[name]} ${name}`);
-  return `Server CPU per operation (µs) and longest hold of the event loop (ms) with ${sizes.join(', ')}\n\n${line('', ['small µs', 'large µs', 'ratio', 'small ms', 'large ms'])}`;
+  const own = ['small µs', 'large µs', 'ratio', 'small ms', 'large ms'];
+  const beside = hasEtcd ? ['etcd µs', 'etcd µs', '× etcd', '× etcd'] : [];
+  return `Server CPU per operation (µs) and longest hold of the event loop (ms) with ${sizes.join(', ')}, ${inFlight} in flight\n\n${line('', [...own, ...beside])}`;
 }
 
-export function tableLine({ row, seconds, ratio, grows, holdsMs, holds }) {
+export function tableLine(result) {
+  const { row, seconds, ratio, grows, holdsMs, holds, etcdSeconds = [] } = result;
   const figures = [
-    ...seconds.map((each) => (each * 1e6).toFixed(0)),
+    ...seconds.map(microseconds),
     ratio.toFixed(2),
     ...holdsMs.map((ms) => ms.toFixed(0)),
+    ...etcdSeconds.map(microseconds),
+    ...timesEtcd(result).map((times) => times.toFixed(2)),
   ];
   const notes = [
     row.per && `per item (${row.per})`,
@@ -18,6 +25,15 @@ export function tableLine({ row, seconds, ratio, grows, holdsMs, holds }) {
   return [line(row.name, figures), ...notes].join('  ');
 }
 
+/** A row's cost divided by etcd's, at each size. Empty if etcd was not measured. */
+export function timesEtcd({ seconds, etcdSeconds = [] }) {
+  return etcdSeconds.map((each, at) => seconds[at] / each);
+}
+
+function microseconds(seconds) {
+  return (seconds * 1e6).toFixed(0);
+}
+
 function line(name, cells) {
-  return name.padEnd(60) + cells.map((cell) => cell.padStart(10)).join('');
+  return name.padEnd(NAME_COLUMNS) + cells.map((cell) => cell.padStart(10)).join('');
 }

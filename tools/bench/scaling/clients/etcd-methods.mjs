@@ -37,7 +37,7 @@ const SERVICES = {
     AuthEnable: [messages.nothing],
     AuthDisable: [messages.nothing],
     AuthStatus: [messages.nothing],
-    Authenticate: [messages.credentials],
+    Authenticate: [messages.credentials, messages.authenticateResponse],
     UserAdd: [messages.userAddRequest],
     UserGet: [messages.named],
     UserList: [messages.nothing],

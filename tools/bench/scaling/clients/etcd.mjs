@@ -43,6 +43,10 @@ export function etcdRevision(revision) {
   return revision + 1;
 }
 
+export function storeRevision(revision) {
+  return revision - 1;
+}
+
 async function* decoded(stream, type) {
   for await (const message of stream) yield type.decode(message);
 }

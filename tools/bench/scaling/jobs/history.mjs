@@ -13,6 +13,7 @@ export const HISTORY = [
     name: 'delete keys in one call',
     size: 5000,
     isAtomic: true,
+    suitsEtcd: true,
     prepare: async (server, size) => {
       await putAll(server, size);
       await server.native.count({ prefix: PREFIX });
@@ -22,6 +23,7 @@ export const HISTORY = [
   {
     name: 'compact changes',
     size: 100_000,
+    suitsEtcd: true,
     prepare: async (server, size) => {
       await putAll(server, size, (at) => [keyAt(at % 2 === 0 ? at : at % 1000), VALUE]);
       return compactionUpToNow(server);
@@ -30,6 +32,7 @@ export const HISTORY = [
   {
     name: 'compact up to a deletion of keys, then past it',
     size: 5000,
+    suitsEtcd: true,
     prepare: async (server, size) => {
       // Interleave the keys with values that become garbage, so that the last versions of the deleted keys have to be
       // moved.

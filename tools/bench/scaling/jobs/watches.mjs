@@ -12,12 +12,15 @@ const KEYS_PER_WATCH = 25;
 const quietKey = (at) => `${keyAt(at)}-quiet`;
 
 export const MANY_WATCHES = [
-  resume('resume watches at once', async ({ etcd }, size) => {
-    const stream = etcd.stream('Watch');
-    for (let at = 0; at < size; at++)
-      stream.send({ create_request: { key: Buffer.from(quietKey(at)), start_revision: etcdRevision(1) } });
-    await receive(stream, size, hasEvent);
-  }),
+  {
+    ...resume('resume watches at once', async ({ etcd }, size) => {
+      const stream = etcd.stream('Watch');
+      for (let at = 0; at < size; at++)
+        stream.send({ create_request: { key: Buffer.from(quietKey(at)), start_revision: etcdRevision(1) } });
+      await receive(stream, size, hasEvent);
+    }),
+    suitsEtcd: true,
+  },
   resume('resume watches in turn, by two APIs and many revisions', async ({ etcd, native }, size, last) => {
     const stream = etcd.stream('Watch');
     await inParallel(size, 1, async (at) => {
@@ -32,6 +35,7 @@ export const MANY_WATCHES = [
     name: 'delete keys in one call under watches',
     size: 200,
     isAtomic: true,
+    suitsEtcd: true,
     prepare: async (server, size) => {
       await putAll(server, size * KEYS_PER_WATCH);
       const stream = await watchAll(server, size, (at) => keyAt(at * KEYS_PER_WATCH));

@@ -11,7 +11,7 @@ const digest = ({ http }) => http.get('/v1/status', { hash: true });
 export const WHOLE_STATE = [
   snapshot('snapshot of keys', KEYS),
   snapshot('snapshot of leases', LEASES),
-  job('backup of keys', KEYS, ({ etcd }) => etcd.call('Snapshot')),
+  { ...job('backup of keys', KEYS, ({ etcd }) => etcd.call('Snapshot')), suitsEtcd: true },
   job('digest of keys', KEYS, digest),
   job('digest of leases', LEASES, digest),
   job('digest of users', USERS, digest),

@@ -70,6 +70,8 @@ export const ACCESS = [
     etcd: (etcd) => etcd.call('Authenticate', { name: 'root', password: PASSWORD }),
   }),
   ...rows('turn access control off and on', {
+    // etcd ends all logins when access control is turned off.
+    suitsEtcd: false,
     etcd: async (etcd) => {
       await etcd.call('AuthDisable');
       await etcd.call('AuthEnable');

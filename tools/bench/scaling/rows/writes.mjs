@@ -8,12 +8,7 @@ const SWAP = { expected: VALUE, value: VALUE };
 const value = Buffer.from(VALUE);
 const succeeded = (result) => result.succeeded;
 
-export const PUTS = rows('put', {
-  native: (kv, server) => kv.put(randomKey(server), VALUE),
-  http: (http, server) => http.call('PUT', `/v1/kv/${randomKey(server)}`, { value: VALUE }),
-  lines: (lines, server) => lines.call('put', { key: randomKey(server), value: VALUE }),
-  etcd: (etcd, server) => etcd.call('Put', { key: Buffer.from(randomKey(server)), value }),
-});
+export const PUTS = puts('put', randomKey);
 
 export const WRITES = [
   ...PUTS,
@@ -31,6 +26,10 @@ export const WRITES = [
     native: (kv, server) => kv.cas(randomKey(server), VALUE, VALUE),
     http: (http, server) => http.post(`/v1/kv/${randomKey(server)}/cas`, SWAP),
     lines: (lines, server) => lines.call('cas', { key: randomKey(server), ...SWAP }),
+    etcd: (etcd, server) => {
+      const { compare, success } = txnRequest(Buffer.from(randomKey(server)));
+      return etcd.call('Txn', { compare, success: success.slice(0, 1) });
+    },
     check: succeeded,
   }),
   ...rows('transaction', {
@@ -71,6 +70,15 @@ export const WRITES = [
     http: async (http) => http.delete(`/v1/sessions/${(await http.post('/v1/sessions')).session}`),
   }),
 ];
+
+export function puts(name, keyOf) {
+  return rows(name, {
+    native: (kv, server) => kv.put(keyOf(server), VALUE),
+    http: (http, server) => http.call('PUT', `/v1/kv/${encodeURIComponent(keyOf(server))}`, { value: VALUE }),
+    lines: (lines, server) => lines.call('put', { key: keyOf(server), value: VALUE }),
+    etcd: (etcd, server) => etcd.call('Put', { key: Buffer.from(keyOf(server)), value }),
+  });
+}
 
 function plan(key, read = { get: key }) {
   return { if: [{ of: key, value: VALUE }], then: [{ put: key, value: VALUE }, read] };
