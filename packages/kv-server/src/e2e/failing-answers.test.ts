@@ -2,7 +2,7 @@ import { until } from '@seaworthy/test-support';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 
 import { KvStateMachine } from '../machine/kv-state-machine.ts';
-import { WatchPageCache } from '../service/watch/watch-page-cache.ts';
+import { ChangeMatcher } from '../service/watch/change-matcher.ts';
 import { startAlone } from '../testing/server-cluster.ts';
 
 let server: Awaited<ReturnType<typeof startAlone>>;
@@ -33,7 +33,7 @@ it.each([
 it("an exception while reading a watch's changes ends only that watch", async () => {
   const events = await fetch(`${server.clientUrl}/v1/watch?key=a`);
   await until('one watch', () => server.service.watching, { accept: (found) => found === 1 });
-  vi.spyOn(WatchPageCache.prototype, 'add').mockImplementationOnce(fail);
+  vi.spyOn(ChangeMatcher.prototype, 'knownOf').mockImplementationOnce(fail);
   expect((await put()).status).toBe(200);
   expect(await events.text()).not.toContain('changes');
   expect(server.service.refusals.get('internal')).toBeGreaterThan(0);

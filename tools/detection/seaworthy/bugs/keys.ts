@@ -49,6 +49,7 @@ const files = {
   lock: 'client/src/keys/lock-waiter.ts',
   machine: `${MACHINE}/kv-state-machine.ts`,
   endLeases: `${MACHINE}/end-leases.ts`,
+  matcher: 'kv-server/src/service/watch/change-matcher.ts',
   order: `${MACHINE}/keys/key-order.ts`,
   ranges: `${MACHINE}/transactions/ranges.ts`,
   readSnapshot: `${MACHINE}/snapshot/read-snapshot.ts`,
@@ -256,7 +257,7 @@ const WATCH_BUGS: readonly PlantedBug[] = [
     'watch-wakes-late',
     'the first change after a scan of the journal wakes no watch',
     'lost wake-ups',
-    edit('watches', 'journal.find(this.#seen + 1)', 'journal.find(this.#seen + 2)'),
+    edit('matcher', 'journal.find(seen + 1)', 'journal.find(seen + 2)'),
   ),
   bug(
     'torn-revisions',

@@ -32,7 +32,7 @@
 //    a restore from etcd, `revision-gap.ts` treats the revisions between etcd's snapshot and the new cluster as
 //    compacted.
 
-import type { Comparison, ItemList, KeyItem, KeyRange, KeyState } from '@seaworthy/client/wire';
+import type { Comparison, ItemList, KeyItem, KeyState } from '@seaworthy/client/wire';
 import { owned } from '@seaworthy/core/internal';
 
 import { lengthOf, sameBytes } from '../bytes.ts';
@@ -416,9 +416,9 @@ export class KeyValueStore {
     return this.#records.keyAt(location);
   }
 
-  /** Whether the key at `location` is in the range. */
-  isIn(location: RecordLocation, range: KeyRange): boolean {
-    return this.#records.isIn(location, range);
+  /** Like {@link keyAt}, but the view is valid only until the store changes. */
+  peekKeyAt(location: RecordLocation): Uint8Array {
+    return this.#records.pageAt(location).peekKey(offsetOf(location));
   }
 
   /** The changes that are still in memory, oldest first. */

@@ -21,7 +21,7 @@ const MAX_BYTES = 8 * 1_048_576;
 /** The memory overhead of a cached page: its objects, and its entries in the maps. */
 const PAGE_BYTES = 768;
 /** A stale page below this size is not reused, because a lagging watch is better served by one large page. */
-const WORTHWHILE_BYTES = 16_384;
+export const WORTHWHILE_BYTES = 16_384;
 
 interface CachedPage<Group> {
   readonly group: Group;

@@ -8,15 +8,14 @@ import type { LimitRefusal } from '../../machine/refused.ts';
 import { ScanScheduler } from '../../admission/scan-scheduler.ts';
 import { alwaysWritable, type WhenWritable } from '../../admission/semaphore.ts';
 import { mapKeyOf } from '../../machine/bytes.ts';
-import type { RecordLocation } from '../../machine/keys/record-pages.ts';
 import { followsGap } from '../../machine/keys/revision-gap.ts';
 import type { KvStateMachine } from '../../machine/kv-state-machine.ts';
 import { MAX_REVISION_BYTES, measureChanges, readChanges } from '../../machine/transactions/changes.ts';
 import { compacted } from '../../machine/transactions/transactions.ts';
 import { INTERNAL, refusal } from '../refusals.ts';
+import { ChangeMatcher } from './change-matcher.ts';
 import { HistoryHolds, type WatchCursor } from './history-holds.ts';
-import { RangeIndex } from './range-index.ts';
-import { WatchPageCache, type WatchPage } from './watch-page-cache.ts';
+import { WatchPageCache, WORTHWHILE_BYTES, type WatchPage } from './watch-page-cache.ts';
 
 /** Receives each answer of a watch, and whether more follow. */
 export type OnChanges = (reply: Reply, hasMore: boolean) => void;
@@ -83,8 +82,6 @@ const MAX_WAIT_MS = 30_000;
  * its delivery, and its timer must not spin meanwhile.
  */
 const MIN_QUEUED_MS = 20;
-/** The most comparisons of keys with ranges in one tick of the event loop. */
-const COMPARED_AT_ONCE = 50_000;
 /**
  * A watch counts as catching up if it lags by more than this many revisions, or starts more than this many changes in
  * the past. Such a watch goes through the scan scheduler.
@@ -111,9 +108,7 @@ export class Watches {
   readonly #admitsPage: (bytes: number) => boolean;
   readonly #scans: ScanScheduler;
   readonly #groups = new Map<string, Group>();
-  /** Groups that watch a single key, by the key. */
-  readonly #byKey = new Map<string, Set<Group>>();
-  readonly #ranges = new RangeIndex<Group>();
+  readonly #matcher = new ChangeMatcher<Group>();
   readonly #pageCache = new WatchPageCache<Group>();
   /** Changes up to this revision have been matched against the watches. */
   #seen = 0;
@@ -306,22 +301,14 @@ export class Watches {
       waiters: new Set(),
     };
     this.#groups.set(name, group);
-    if (range.end !== null) this.#ranges.add(kept, group);
-    else {
-      const key = mapKeyOf(range.key);
-      this.#byKey.set(key, (this.#byKey.get(key) ?? new Set()).add(group));
-    }
+    this.#matcher.add(kept, group);
     return group;
   }
 
   #drop(group: Group): void {
     this.#groups.delete(group.name);
     this.#pageCache.forget(group);
-    const { key, end } = group.request.range;
-    if (end !== null) return this.#ranges.delete(group.request.range, group);
-    const others = this.#byKey.get(mapKeyOf(key));
-    others?.delete(group);
-    if (others?.size === 0) this.#byKey.delete(mapKeyOf(key));
+    this.#matcher.delete(group.request.range, group);
   }
 
   #dispatchSoon(): void {
@@ -336,50 +323,28 @@ export class Watches {
   /** Finds the watches that the changes since the last dispatch affect, and notifies them. */
   #dispatch(): void {
     const { store, revision } = this.#machine;
-    const { journal } = store;
-    const touched = new Set<Group>();
-    let [left, through] = [COMPARED_AT_ONCE, revision];
     // Up to this revision, a watch without a queued delivery has missed nothing, however long it has waited.
     const isComplete = store.keepsChangesFrom(this.#seen + 1);
     const known = isComplete ? this.#seen : 0;
     // After a snapshot the history may not reach back far enough, so any watch may be affected.
-    if (!isComplete) for (const group of this.#groups.values()) touched.add(group);
-    else
-      for (
-        let at = journal.find(this.#seen + 1);
-        at < journal.end && touched.size < this.#groups.size;
-        at++
-      ) {
-        const changed = journal.revisionAt(at);
-        if (left <= 0 && changed > this.#seen + 1) {
-          through = changed - 1;
-          break;
-        }
-        left -= this.#addTouched(journal.locationAt(at), touched);
-      }
+    if (!isComplete) this.#matcher.forgetAll();
+    const { touched, through } = isComplete
+      ? this.#matcher.match(store, this.#seen)
+      : { touched: [...this.#groups.values()], through: revision };
     this.#seen = through;
-    for (const group of touched)
+    for (const group of touched) {
+      let isBehind = false;
       for (const waiter of [...group.waiters]) {
         if (!waiter.isQueued) waiter.since = Math.max(waiter.since, known + 1);
         if (waiter.since <= revision) this.#notify(waiter);
+        isBehind ||= waiter.isQueued;
       }
+      if (!isBehind) this.#matcher.forget(group);
+    }
     if (through >= revision || this.#waiting === 0) return this.#holds.delete(this.#unseen);
     this.#unseen.since = through + 1;
     this.#holds.add(this.#unseen);
     this.#dispatchSoon();
-  }
-
-  /** Returns the number of look-ups and comparisons. */
-  #addTouched(location: RecordLocation, touched: Set<Group>): number {
-    const { store } = this.#machine;
-    const key = store.keyAt(location);
-    if (this.#byKey.size > 0) for (const group of this.#byKey.get(mapKeyOf(key)) ?? []) touched.add(group);
-    let work = 1 + this.#ranges.lookUps;
-    this.#ranges.forEachNear(key, (group) => {
-      work++;
-      if (!touched.has(group) && store.isIn(location, group.request.range)) touched.add(group);
-    });
-    return work;
   }
 
   /** Queues a delivery, unless one is queued already. */
@@ -438,9 +403,9 @@ export class Watches {
     // Measure the page first, to avoid reading a page that would have to wait for memory.
     const isMeasured = page === undefined && waiter.output?.budget.isContended === true;
     try {
-      if (isMeasured && this.#waitsForMemory(waiter, measureChanges(store, group.request, since))) return;
+      if (isMeasured && this.#waitsForMemory(waiter, this.#measure(group, since))) return;
       page ??= this.#read(group, since, ASSURED_ANSWER_BYTES);
-      if (page === null && !this.#admitsPage(measureChanges(store, group.request, since)))
+      if (page === null && !this.#admitsPage(this.#measure(group, since)))
         return this.#retryLater(group, waiter);
       page ??= this.#read(
         group,
@@ -476,16 +441,22 @@ export class Watches {
     });
   }
 
+  #measure(group: Group, since: number): number {
+    const { store } = this.#machine;
+    return measureChanges(store, group.request, since, this.#matcher.knownOf(store, group));
+  }
+
   /** Null if the changes of the revision `since` have more than `maxBytes`. */
   #read(group: Group, since: number, maxBytes: number): WatchPage | null {
     const { store, revision } = this.#machine;
-    const changes = readChanges(store, group.request, since, maxBytes);
+    const changes = readChanges(store, group.request, since, maxBytes, this.#matcher.knownOf(store, group));
     if (changes === null) return null;
     const { isEmpty, through } = changes;
     const result = owned(changes.result);
     const reply = answerOf(through, !isEmpty, result);
     const page = { since, revision, through, isEmpty, reply, result, bytes: result.length };
-    this.#pageCache.add(group, page);
+    // A small page is of use only until the next change, and so only to the other watches of its group.
+    if (group.waiters.size > 1 || page.bytes >= WORTHWHILE_BYTES) this.#pageCache.add(group, page);
     return page;
   }
 }
