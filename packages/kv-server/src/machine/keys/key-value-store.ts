@@ -15,9 +15,9 @@
 //
 // 1. This file applies puts and deletions, rolls transactions back, and refuses writes beyond the quota. `overhead.ts`
 //    defines what a key or lease counts against the quota besides its own bytes.
-// 2. `record-page.ts` lays out a record. `record-pages.ts` finds a key's version at a past revision, moves live records
-//    out of sparse pages, and captures pages for a snapshot. `page-memory.ts` returns freed pages to the operating
-//    system. `record-list.ts` keeps records alive for a long answer.
+// 2. `record-page.ts` lays out a record. `record-pages.ts` moves live records out of sparse pages, and captures pages
+//    for a snapshot. `version-index.ts` finds a key's version at a past revision. `page-memory.ts` returns freed pages
+//    to the operating system. `record-list.ts` keeps records alive for a long answer.
 // 3. `key-directory.ts` combines two indexes. `key-index.ts` finds single keys by hash, and `key-hash.ts` keeps clients
 //    from choosing keys that collide. `key-order.ts` lists and counts ranges, and skips tombstones quickly. It is built
 //    when first needed, by `sort-in-pieces.ts`, without blocking the event loop.
@@ -49,6 +49,7 @@ import type { RecordList } from './record-list.ts';
 import { bornAt, deletedAt, MAX_VERSION, type KeyHistory, type KeyRecord } from './record-page.ts';
 import { offsetOf, RecordPages, type CapturedRecords, type RecordLocation } from './record-pages.ts';
 import type { RevisionGap } from './revision-gap.ts';
+import { VersionIndex } from './version-index.ts';
 import { isHeld, NO_WATCH_HOLD, type WatchHold } from './watch-hold.ts';
 
 /**
@@ -80,6 +81,7 @@ export class KeyValueStore {
   readonly #journal = new Journal();
   /** @internal */
   readonly journalIndex: JournalIndex;
+  readonly #versions: VersionIndex;
   readonly #leases: LeasedKeys;
   /** The limit for the bytes of keys and values; 0 means no limit. */
   quotaBytes = 0;
@@ -112,6 +114,7 @@ export class KeyValueStore {
     this.#leases = leases;
     this.keys = new KeyDirectory(secret, records);
     this.journalIndex = new JournalIndex(this.#journal, records);
+    this.#versions = new VersionIndex(records);
   }
 
   /** The number of changes so far. */
@@ -378,11 +381,11 @@ export class KeyValueStore {
   }
 
   /**
-   * The location of a key's record as of `revision`, or null if the key did not exist then. Each later version that has
-   * to be skipped is subtracted from `budget`.
+   * The location of a key's record as of `revision`, or null if the key did not exist then. Each later version is
+   * subtracted from `budget`.
    */
   locationAt(number: KeyNumber, revision: number, budget?: { versions: number }): RecordLocation | null {
-    return this.#records.asOf(this.keys.locationOf(number), revision, budget);
+    return this.#versions.find(number, this.keys.locationOf(number), revision, budget);
   }
 
   /** The key item that is stored at `location`. Its key and value are views, not copies. */
@@ -574,6 +577,7 @@ export class KeyValueStore {
     const { start, horizon } = this.#journal;
     if (start < horizon) this.#forgetSome(changes);
     if (this.#journal.start > start) this.journalIndex.trim(start);
+    if (this.#journal.start > start) this.#versions.trim(this.#journal.start, this.#forgotten);
     const hasMore =
       this.#records.isWasteful &&
       compactSome(this.#records, this.keys, this.#journal, changes, this.#writtenBytes);

@@ -105,23 +105,6 @@ export class RecordPages {
     return this.pageAt(location).historyAt(offsetOf(location));
   }
 
-  /**
-   * Follows the versions of a key back to the version at `revision`. Returns null if the key did not exist then. Each
-   * later version that has to be skipped is subtracted from `budget`.
-   */
-  asOf(newest: RecordLocation, revision: number, budget?: { versions: number }): RecordLocation | null {
-    let location = newest;
-    for (;;) {
-      const page = this.pageAt(location);
-      const offset = offsetOf(location);
-      if (page.modRevisionAt(offset) <= revision) return page.versionAt(offset) === 0 ? null : location;
-      if (budget !== undefined) budget.versions--;
-      const previous = page.previousAt(offset);
-      if (previous === 0) return null;
-      location = previous - 1;
-    }
-  }
-
   /** The revision of a tombstone; Infinity for any other record. */
   deletedAt(location: RecordLocation): number {
     const page = this.pageAt(location);
