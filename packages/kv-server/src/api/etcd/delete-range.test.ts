@@ -18,7 +18,7 @@ async function setUp() {
 
 it('DeleteRange deletes each key only once, even if the previous values are too large for the first attempt', async () => {
   const { store, service, done } = await setUp();
-  const deletions = vi.spyOn(store.machine.store, 'delete');
+  const deletions = vi.spyOn(store.machine.store, 'deleteFound');
   const request = deleteRequest.complete({ key: RANGE.key, range_end: RANGE.end, prev_kv: true });
   const { prev_kvs } = await done(deleteRange(store, request, ANONYMOUS));
   expect(prev_kvs).toHaveLength(KEYS.length);

@@ -13,6 +13,21 @@ describe('keyHash', () => {
     expect(vectors.map((_, length) => keyHash(upTo(20), length, [0x03020100, 0x07060504]))).toEqual(vectors);
   });
 
+  // The expected values come from reading every byte in place, as is done for the vectors above.
+  it.each([
+    [160, 0x3749afca],
+    [161, 0xf73d87f0],
+    [302, 0x78498fda],
+    [4096, 0x69a4b59b],
+    [4099, 0x27126e81],
+    [4100, 0x65303893],
+    [9999, 0xbea2fd78],
+  ])('gives the same result for a key of %i bytes, whatever follows the key', (length, expected) => {
+    const bytes = Uint8Array.from({ length: 10_000 }, (_, place) => place % 251);
+    for (const key of [bytes, bytes.slice(0, length)])
+      expect(keyHash(key, length, [0x03020100, 0x07060504])).toBe(expected);
+  });
+
   it('depends on both halves of the secret', () => {
     const key = upTo(20);
     const hashes = [

@@ -254,15 +254,14 @@ export class KeyValueStore {
     const fits = record.version === 0 ? versionBefore > 0 : record.version === versionBefore + 1;
     if (!fits || record.modRevision <= Math.max(this.#since, before?.modRevision ?? 0)) return false;
     if (number === undefined) this.#add(hash, keyLength, [keyAndValue], record);
-    else this.#replace(hash, number, keyLength, [keyAndValue], record);
+    else this.#replace(number, keyLength, [keyAndValue], record);
     return true;
   }
 
   /** Changes the revisions of an existing key; see `renumber`. */
   rewrite(item: KeyItem): void {
     const { key, value } = item;
-    const hash = this.keys.hashOf(key);
-    this.#replace(hash, this.keys.find(hash, key) as KeyNumber, key.length, [key, value], item);
+    this.#replace(this.keys.find(this.keys.hashOf(key), key) as KeyNumber, key.length, [key, value], item);
   }
 
   /** Puts a value. `keyAndValue` holds the key, directly followed by the value. */
@@ -288,15 +287,20 @@ export class KeyValueStore {
   }
 
   delete(key: Uint8Array): ChangeOutcome {
-    const hash = this.keys.hashOf(key);
-    const number = this.keys.find(hash, key);
-    if (number === undefined) return { changed: false, reason: 'absent' };
-    const { version, modRevision } = this.#records.historyAt(this.keys.locationOf(number));
+    const number = this.keys.find(this.keys.hashOf(key), key);
+    return number === undefined ? { changed: false, reason: 'absent' } : this.deleteFound(number);
+  }
+
+  /** Deletes a key that has been found already, which saves hashing it. */
+  deleteFound(number: KeyNumber): ChangeOutcome {
+    const location = this.keys.locationOf(number);
+    const { version, modRevision } = this.#records.historyAt(location);
     const revision = this.#revision + 1;
     if (modRevision === revision) return { changed: false, reason: 'twice' };
     if (version === 0) return { changed: false, reason: 'absent' };
-    if (this.#keepsHistory) this.#replace(hash, number, key.length, [key], deletedAt(revision));
-    else this.#drop(hash, number);
+    const key = this.peekKeyAt(location);
+    if (this.#keepsHistory) this.#replace(number, key.length, [key], deletedAt(revision));
+    else this.#drop(this.keys.hashOf(key), number);
     this.#changed();
     return { changed: true, revision };
   }
@@ -466,7 +470,7 @@ export class KeyValueStore {
       const overheadBefore = version === 0 ? 0 : keyOverhead(keyLength, page.leaseAt(offset));
       if (this.exceedsQuota(bytes, keyOverhead(keyLength, history.lease) - overheadBefore))
         return { changed: false, reason: 'full' };
-      this.#replace(hash, number, keyLength, pieces, history);
+      this.#replace(number, keyLength, pieces, history);
     }
     this.#writtenBytes += lengthOf(pieces);
     this.#changed();
@@ -485,17 +489,11 @@ export class KeyValueStore {
     const number = this.keys.add(hash, location);
     this.#count(location, 1);
     if (this.#keepsHistory) this.#journal.add(history.modRevision, location, 0, 0, false);
-    if (this.#undo !== null) this.#noteUndo(hash, number, 0);
+    if (this.#undo !== null) this.#noteUndo(number, 0);
   }
 
   /** Replaces a key's current record. */
-  #replace(
-    hash: number,
-    number: KeyNumber,
-    keyLength: number,
-    pieces: readonly Uint8Array[],
-    history: KeyHistory,
-  ): void {
+  #replace(number: KeyNumber, keyLength: number, pieces: readonly Uint8Array[], history: KeyHistory): void {
     const records = this.#records;
     const { modRevision, version, lease } = history;
     const before = this.keys.locationOf(number);
@@ -514,17 +512,17 @@ export class KeyValueStore {
     if (lease !== 0) this.#leases.attach(lease, page.peekKey(offset));
     if (this.#keepsHistory) this.#journal.add(modRevision, location, before + 1, bytesBefore, version === 0);
     else this.#discard(before);
-    if (this.#undo !== null) this.#noteUndo(hash, number, before + 1);
+    if (this.#undo !== null) this.#noteUndo(number, before + 1);
   }
 
-  #noteUndo(hash: number, number: KeyNumber, before: number): void {
+  #noteUndo(number: KeyNumber, before: number): void {
     const records = this.#records;
     this.#undo?.push(() => {
       const location = this.keys.locationOf(number);
       this.#journal.undo();
       this.#count(location, -1);
       if (before === 0) {
-        this.keys.remove(hash, number);
+        this.keys.remove(this.keys.hashOf(this.peekKeyAt(location)), number);
       } else {
         this.#count(before - 1, 1);
         this.keys.move(number, before - 1, records.deletedAt(location) !== records.deletedAt(before - 1));

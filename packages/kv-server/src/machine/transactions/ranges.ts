@@ -61,6 +61,14 @@ export function locationsIn(store: KeyValueStore, range: KeyRange): Iterable<Rec
   return location === null ? [] : [location];
 }
 
+/** The numbers of all keys in a range that exist now. */
+export function existingIn(store: KeyValueStore, range: KeyRange): Iterable<KeyNumber> {
+  const numbers = numbersIn(store, range, NOW);
+  return range.end === null
+    ? [...numbers].filter((number) => store.locationAt(number, NOW) !== null)
+    : numbers;
+}
+
 function* walk(store: KeyValueStore, range: KeyRange): Generator<RecordLocation, void, undefined> {
   for (const number of numbersIn(store, range, NOW)) yield store.keys.locationOf(number);
 }

@@ -6,6 +6,7 @@ import type { Settings } from '../entries/settings.ts';
 import { compactAt } from '../keys/compaction.ts';
 import { keysOf, type Lease, type Leases } from '../leases/leases.ts';
 import type { ChangeOutcome } from '../keys/change-outcome.ts';
+import type { KeyNumber } from '../keys/key-index.ts';
 import type { KeyValueStore } from '../keys/key-value-store.ts';
 import { fits, LEASE_OVERHEAD_BYTES, weightOf } from '../keys/overhead.ts';
 import { isInGap } from '../keys/revision-gap.ts';
@@ -20,7 +21,7 @@ import {
   tooManyVersions,
   tooMuchCopied,
 } from './limits.ts';
-import { itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
+import { existingIn, itemBytes, locationsIn, readRange, type Budget } from './ranges.ts';
 
 /**
  * The approximate limits on the keys that one query scans and on the bytes that it returns. They amount to a few
@@ -321,19 +322,22 @@ export class Transactions {
 
   #delete({ range, previous }: Extract<Action, { do: 'delete' }>): WrittenOutcome {
     const items: KeyItem[] = [];
-    const keys: Uint8Array[] = [];
-    for (const location of locationsIn(this.#store, range)) {
-      const item = previous ? this.#store.itemAt(location) : null;
-      const key = item?.key ?? this.#store.keyAt(location);
-      this.#countKey(weightOf(key));
-      keys.push(key);
-      if (item !== null) items.push(this.#countInReply(item));
+    const numbers: KeyNumber[] = [];
+    const store = this.#store;
+    for (const number of existingIn(store, range)) {
+      const location = store.keys.locationOf(number);
+      this.#countKey(weightOf(store.peekKeyAt(location)));
+      numbers.push(number);
+      if (previous) items.push(this.#countInReply(store.itemAt(location)));
     }
     // Refuse early, because deleting the keys and rolling that back would double the pause. All releases must
     // refuse in the same way, so the error for a key that is changed twice still takes precedence.
-    if (items.every(({ modRevision }) => modRevision <= this.#store.revision)) this.#checkAnswer();
-    for (const key of keys) this.#changed(this.#store.delete(key), key);
-    return { did: 'delete', deleted: keys.length, previous: items };
+    if (items.every(({ modRevision }) => modRevision <= store.revision)) this.#checkAnswer();
+    for (const number of numbers) {
+      const outcome = store.deleteFound(number);
+      if (!outcome.changed) this.#changed(outcome, store.keyAt(store.keys.locationOf(number)));
+    }
+    return { did: 'delete', deleted: numbers.length, previous: items };
   }
 
   #current(key: Uint8Array): KeyItem | null {
