@@ -1,8 +1,7 @@
+import { Deletions, MAX_BLOCK } from './block-deletions.ts';
 import type { KeyNumber } from './key-index.ts';
 import { sortInPieces } from './sort-in-pieces.ts';
 
-/** A block that would exceed this many keys is split in two. */
-const MAX_BLOCK = 512;
 /** The number of keys that a block starts with, which leaves space for insertions. */
 const FIRST_BLOCK = 384;
 /** Keys that were added during the sort are inserted afterwards. This many of them are inserted between two yields. */
@@ -16,13 +15,8 @@ const MAX_PAST_COUNTS = 16;
 interface Block {
   readonly numbers: Uint32Array;
   length: number;
-  /**
-   * For each key, the revision that deleted it, or Infinity. Null if a key of the block has changed since this was
-   * computed.
-   */
-  deletedAt: Float64Array | null;
-  /** The highest value in `deletedAt`. */
-  lastDeletedAt: number;
+  /** Null until a scan needs them. From then on they are kept up to date, since a queue is scanned after each change. */
+  deletions: Deletions | null;
   /** The number of keys that exist; null until it is first needed. */
   live: number | null;
   /** No key was created or deleted after this revision. */
@@ -49,16 +43,12 @@ interface Position {
   slot: number;
 }
 
-/** Shared by all blocks without a deleted key. */
-const NONE_DELETED = new Float64Array(MAX_BLOCK).fill(Infinity);
-
 function newBlock(): Block {
   const numbers = new Uint32Array(MAX_BLOCK);
   return {
     numbers,
     length: 0,
-    deletedAt: null,
-    lastDeletedAt: Infinity,
+    deletions: null,
     live: null,
     toggledAt: 0,
     pastCounts: null,
@@ -72,11 +62,6 @@ function pastCountOf(block: Block, revision: number): number | undefined {
   if (block.pastRevision !== revision)
     [block.pastRevision, block.pastCount] = [revision, block.pastCounts.get(revision)];
   return block.pastCount;
-}
-
-/** Invalidates a block's cached deletions after a live key was added or keys were removed. */
-function rearranged(block: Block): void {
-  if (block.deletedAt !== NONE_DELETED) block.deletedAt = null;
 }
 
 /**
@@ -158,17 +143,18 @@ export class KeyOrder {
     block.numbers[at.slot] = number;
     block.length++;
     // A key that was added during the sort may have been deleted since.
-    const exists = this.#exists(number);
-    if (exists) rearranged(block);
-    else block.deletedAt = null;
-    this.#tally(block, number, exists ? 1 : 0);
+    const deletedAt = this.#comparer.deletedAt(number);
+    if (block.deletions?.insert(at.slot, deletedAt) === false) block.deletions = null;
+    this.#tally(block, number, deletedAt === Infinity ? 1 : 0);
   }
 
   /** Call when a key in the index has been deleted or created again. */
   refresh(number: KeyNumber): void {
-    const block = this.#blocks[this.#find(number).block] as Block;
-    block.deletedAt = null;
-    this.#tally(block, number, this.#exists(number) ? 1 : -1);
+    const at = this.#find(number);
+    const block = this.#blocks[at.block] as Block;
+    const deletedAt = this.#comparer.deletedAt(number);
+    if (block.deletions?.set(at.slot, deletedAt) === false) block.deletions = null;
+    this.#tally(block, number, deletedAt === Infinity ? 1 : -1);
   }
 
   /**
@@ -182,7 +168,7 @@ export class KeyOrder {
     block.numbers.copyWithin(at.slot, at.slot + 1, block.length);
     block.length--;
     if (this.#exists(number)) this.#tally(block, number, -1);
-    rearranged(block);
+    block.deletions?.remove(at.slot);
     if (block.length === 0) this.#blocks.splice(at.block, 1);
   }
 
@@ -303,19 +289,8 @@ export class KeyOrder {
    */
   #deletionsIn(at: number, revision: number): Float64Array | null {
     const block = this.#blocks[at] as Block;
-    if (block.deletedAt === null) {
-      const deletedAt = new Float64Array(block.length);
-      let [first, last] = [Infinity, 0];
-      for (let slot = 0; slot < block.length; slot++) {
-        const each = this.#comparer.deletedAt(block.numbers[slot] as number);
-        deletedAt[slot] = each;
-        first = Math.min(first, each);
-        last = Math.max(last, each);
-      }
-      block.deletedAt = first === Infinity ? NONE_DELETED : deletedAt;
-      block.lastDeletedAt = last;
-    }
-    return block.lastDeletedAt > revision ? block.deletedAt : null;
+    block.deletions ??= new Deletions(block.numbers.subarray(0, block.length), this.#comparer.deletedAt);
+    return block.deletions.last > revision ? block.deletions.revisions : null;
   }
 
   /**
@@ -360,7 +335,6 @@ export class KeyOrder {
     second.numbers.set(block.numbers.subarray(kept, block.length));
     this.#blocks.splice(at + 1, 0, second);
     block.length = kept;
-    block.live = block.pastCounts = null;
-    rearranged(block);
+    block.live = block.pastCounts = block.deletions = null;
   }
 }
