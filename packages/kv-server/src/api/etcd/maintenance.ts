@@ -1,5 +1,3 @@
-import { crc32 } from 'node:zlib';
-
 import type { Outcome } from '@seaworthy/client/wire';
 
 import type { ServerStatus } from '../../health/status.ts';
@@ -11,6 +9,7 @@ import type { EtcdAlarms } from './alarms.ts';
 import { admitInspection, type EtcdMembers } from './cluster.ts';
 import { etcdError } from './errors.ts';
 import { memberIdOf } from './ids.ts';
+import { checksumOf } from './item-checksum.ts';
 import * as messages from './messages.ts';
 import { beginSnapshot, snapshotOf } from './snapshot.ts';
 import type { EtcdStore } from './store.ts';
@@ -150,10 +149,7 @@ async function hashAt(store: EtcdStore, revision: number, call: CallContext): Pr
   for (let key: Uint8Array | null = Buffer.alloc(1); key !== null;) {
     const { outcomes } = await store.query(only({ ...all, range: { key, end } }), true, call);
     const page = outcomes[0] as Extract<Outcome, { did: 'get' }>;
-    for (const item of page.items) {
-      const numbers = [item.key.length, item.createRevision, item.modRevision, item.version, item.lease];
-      hash = crc32(item.value, crc32(item.key, crc32(numbers.join(' '), hash)));
-    }
+    hash = checksumOf(page.items, hash);
     key = page.next;
   }
   return hash;
