@@ -14,7 +14,7 @@ const MAX_ROUNDS = 30;
 /** No further round begins after this time. */
 const ROW_MS = 2500;
 export const TIMEOUT_MS = 180_000;
-/** How often a row that consumes its data runs before it is measured. */
+/** How often a row runs to warm up, if that is not limited by time. */
 const WARM_UP_RUNS = 3;
 /** A server is quiet if it uses so little CPU time in a period, which is longer than that between etcd's commits. */
 const [QUIET_SECONDS, QUIET_MS] = [0.005, 120];
@@ -53,7 +53,7 @@ async function named(name, work) {
 
 /** Background work can only add CPU time, so the cheapest round is the most accurate. */
 async function bestOfRounds(row, servers, { inFlight, roundMs }) {
-  const width = row.isSerial ? 1 : inFlight;
+  const width = row.isSerial || inFlight === 1 ? 1 : await widthOf(row, servers, inFlight, roundMs);
   // A pass over all keys takes seconds, and warms itself up.
   const count = row.per === 'keys' ? 1 : await warmUp(row, servers, width, roundMs);
   const end = performance.now() + ROW_MS;
@@ -83,6 +83,17 @@ function holdsOf(row, servers) {
       return await server.probe.longestHoldMs(() => row.run(server));
     }),
   );
+}
+
+/** A slow operation gets fewer in flight, since they would only wait for each other and lengthen the round. */
+async function widthOf(row, servers, inFlight, roundMs) {
+  let fastestMs = Infinity;
+  for (let left = WARM_UP_RUNS; left > 0; left--) {
+    const start = performance.now();
+    await row.run(servers.at(-1));
+    fastestMs = Math.min(fastestMs, performance.now() - start);
+  }
+  return Math.min(inFlight, Math.ceil(roundMs / fastestMs));
 }
 
 /**
