@@ -224,6 +224,29 @@ describe('a request line', () => {
     expect(node.proposals - before).toBe(200);
   });
 
+  it('that grants or revokes a lease shares a log entry with other writes, in order', async () => {
+    const { client, node } = await open();
+    const before = node.proposals;
+    const [put, show] = [
+      { op: 'put', key: 'a', value: '', lease: 7 },
+      { op: 'lease', lease: 7, keys: true },
+    ];
+    const grant = { op: 'grant', lease: 7, ttlMs: 60_000 };
+    expect(
+      await client().ask(grant, put, { op: 'revoke', lease: 7 }, put, grant, put, show, show),
+    ).toMatchObject([
+      { lease: 7 },
+      { succeeded: true },
+      { deleted: 1 },
+      { code: 'lease_not_found' },
+      { lease: 7 },
+      { succeeded: true },
+      { keys: ['a'] },
+      { keys: ['a'] },
+    ]);
+    expect(node.proposals - before).toBe(1);
+  });
+
   it('that reads waits for earlier writes that are still being forwarded', async () => {
     const { client, node } = await open();
     const propose = node.propose.bind(node);

@@ -192,13 +192,13 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
       succeeded: client.unwatch(watch),
     })),
     grant: operation(
-      'alone',
+      'write',
       { ttlMs: positive, lease: positive.optional() },
       ({ ttlMs, lease = 0 }, { execute }) => grantLease(execute, ttlMs, lease),
     ),
     renew: operation('alone', { lease: positive }, ({ lease }, { execute }) => renewLease(execute, lease)),
-    revoke: operation('alone', { lease: positive }, ({ lease }, { execute }) => revokeLease(execute, lease)),
-    lease: operation('alone', { lease: positive, keys: flag, ...form }, (given, { execute }) =>
+    revoke: operation('write', { lease: positive }, ({ lease }, { execute }) => revokeLease(execute, lease)),
+    lease: operation('read', { lease: positive, keys: flag, ...form }, (given, { execute }) =>
       showLease(execute, given.lease, given.keys, given),
     ),
     leases: operation('alone', {}, (_, { execute }) => listLeases(execute)),
