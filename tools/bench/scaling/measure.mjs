@@ -16,6 +16,11 @@ const ROW_MS = 2500;
 export const TIMEOUT_MS = 180_000;
 /** How often a row runs to warm up, if that is not limited by time. */
 const WARM_UP_RUNS = 3;
+/**
+ * Under load, a row first runs this many operations, or for the time of this many rounds. V8's compilers would
+ * otherwise use more CPU time than the first rows of a new server.
+ */
+const HOT = { operations: 8000, rounds: 15 };
 /** A server is quiet if it uses so little CPU time in a period, which is longer than that between etcd's commits. */
 const [QUIET_SECONDS, QUIET_MS] = [0.005, 120];
 /** The gRPC status with which an older etcd answers a newer method. */
@@ -110,6 +115,9 @@ async function warmUp(row, servers, width, roundMs) {
     for (const server of servers) await inParallel(width, width, () => row.run(server));
   };
   await runOnEach();
+  const hotBy = performance.now() + HOT.rounds * roundMs;
+  for (let done = 0; width > 1 && done < HOT.operations && performance.now() < hotBy; done += width)
+    await runOnEach();
   let count = 0;
   for (const end = performance.now() + roundMs; performance.now() < end; count += width) await runOnEach();
   return Math.max(count, 1);
