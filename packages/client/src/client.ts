@@ -333,8 +333,7 @@ export class Client extends Keyspace {
 
   /** The primitives on which ranges, transactions, watches and leases are built. */
   #createBackend(): Backend {
-    const { ports, timeoutMs, extensions } = this.#settings;
-    const { clock, random } = ports;
+    const { ports, timeoutMs, extensions, tracer } = this.#settings;
     return {
       transact: (body, options) => promised(() => this.#write({ op: 'txn', body }, options, detached)),
       renew: (body, options) => this.#renew({ op: 'txn', body }, options),
@@ -358,11 +357,12 @@ export class Client extends Keyspace {
           this.#newCall(request, given, at, detached),
         ),
       interception: interceptClient(this, this.#settings, this.#end.signal),
+      isTraced: tracer !== undefined,
       timeoutMs,
       extensions,
       isTransferring: () => this.#channels.some((channel) => channel.isTransferring),
-      clock,
-      random,
+      clock: ports.clock,
+      random: ports.random,
       end: this.#end.signal,
       cluster: () => this.#cluster.signal,
     };

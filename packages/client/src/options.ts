@@ -48,7 +48,10 @@ export interface ClientOptions extends Credentials {
   readonly session?: boolean | undefined;
   /** Whether addresses that servers advertise may be used, besides `endpoints`. Default true. */
   readonly discover?: boolean | undefined;
-  /** The maximum number of calls that may be open at a time. Further calls fail with `busy`. Default 65536. */
+  /**
+   * The maximum number of calls that may be open at a time. Further calls fail with `busy`. Renewals of leases that share
+   * a request count as one call. Default 65536.
+   */
   readonly maxPending?: number | undefined;
   /** The delays between failed attempts to find a server. By default they grow from 25 ms to 150 ms. */
   readonly backoff?: Partial<Backoff> | undefined;

@@ -56,6 +56,8 @@ export interface Backend {
   readonly tryWatch: (body: Uint8Array, options: CallOptions) => Promise<unknown>;
   /** Absent if the client has no interceptors. */
   readonly interception?: Interception | undefined;
+  /** Whether the client records a span for each call. */
+  readonly isTraced?: boolean;
   readonly timeoutMs: number;
   /** How many times `timeoutMs` restarts if it expires while the client is transferring. */
   readonly extensions: number;

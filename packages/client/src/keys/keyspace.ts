@@ -1,3 +1,4 @@
+import { forCaller } from '../errors.ts';
 import { keysOrNone, startOfRange } from '../intercept/call-keys.ts';
 import { MethodInterceptor } from '../intercept/intercept-methods.ts';
 import { checkCallOptions, checkReadOptions, type CallOptions, type GetOptions } from '../options.ts';
@@ -33,6 +34,7 @@ import { incrementExpiring } from './modify.ts';
 import { transactOptimistically } from './optimistic.ts';
 import { withoutPrefix } from './plain-item.ts';
 import { checkExpiryOptions, hasExpiry, type ExpiryOptions } from './put-keys.ts';
+import { renew, sharedRenewalIn } from './renewals.ts';
 import type { CasResult, DeleteResult, ReadValue, WriteResult } from './single-results.ts';
 import { onKey, type Expected, type PutOptions, type PutResult } from './single.ts';
 import { onlyOutcome, toTransactionResult, type TransactionResult } from './transaction-results.ts';
@@ -169,8 +171,14 @@ export abstract class Keyspace {
     }
     checkPlan(what);
     const transaction = toTransaction(what, this.#encoding);
-    const body = encodeTransaction(transaction);
     (isReadOnly(transaction) ? checkReadOptions : checkCallOptions)('transaction', options);
+    const lease = sharedRenewalIn(backend, transaction, options);
+    try {
+      if (lease !== null) return await renew(backend, 'call', lease, options);
+    } catch (error) {
+      throw forCaller(error);
+    }
+    const body = encodeTransaction(transaction);
     // A read-only transaction need not go through the log.
     const answer = await (isReadOnly(transaction)
       ? backend.query(body, options)

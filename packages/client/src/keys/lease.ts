@@ -3,10 +3,11 @@ import { CALL_RULES, checkTimeout, MAX_TIMER_MS, type CallOptions } from '../opt
 import { callAborted, sleepUnlessAborted } from '../system/timeouts.ts';
 import { ANY, optionsCheck, type Rules } from '../system/check-options.ts';
 import { linkSignals, onAbort } from '../util/abort.ts';
-import type { Answer, Encoding } from '../wire/index.ts';
-import { bodyOf, type Backend, type RequestOptions, type TransactionPlan } from './backend.ts';
+import type { Encoding } from '../wire/index.ts';
+import { bodyOf, type Backend, type RequestOptions } from './backend.ts';
 import type { Bytes } from './bytes.ts';
 import { remainderOf } from './put-keys.ts';
+import { renew } from './renewals.ts';
 import { backOff, isTransient } from './retry.ts';
 import { onlyOutcome } from './transaction-results.ts';
 import { LEASE_TTL } from './validate.ts';
@@ -236,8 +237,10 @@ export class Lease implements AsyncDisposable {
 
   async #renew(options: CallOptions): Promise<void> {
     const sentAt = this.#backend.clock.monotonicNow();
-    const answer = await this.#transact({ renew: this.id }, { ...options, isBackground: true });
-    if (onlyOutcome(answer, 'lease').ttlMs === 0) this.#isGone = true;
+    const waiters = waiting.get(this.#backend);
+    const kind = waiters?.has(this) === true && waiters.size > MAX_URGENT_WAITERS ? 'background' : 'urgent';
+    const { results } = await this.#inCluster(options, (all) => renew(this.#backend, kind, this.id, all));
+    if (results[0].ttlMs === 0) this.#isGone = true;
     else this.#endsAt = sentAt + this.ttlMs;
   }
 
@@ -251,7 +254,8 @@ export class Lease implements AsyncDisposable {
   async #revoke(options: RequestOptions): Promise<void> {
     if (this.#isGone) return;
     try {
-      await this.#transact({ revoke: this.id }, options);
+      const body = bodyOf({ then: [{ revoke: this.id }] }, this.#encoding);
+      await this.#inCluster(options, (all) => this.#backend.transact(body, all));
     } catch (error) {
       if (!isSeaworthyError(error) || error.code !== 'lease_not_found') throw error;
     }
@@ -273,16 +277,14 @@ export class Lease implements AsyncDisposable {
     this.#isRevoking = false;
   }
 
-  async #transact(
-    action: NonNullable<TransactionPlan['then']>[number],
+  /** Runs a request that also ends when the cluster is replaced. */
+  async #inCluster<Result>(
     options: RequestOptions,
-  ): Promise<Answer> {
-    const waiters = waiting.get(this.#backend);
-    const isUrgent = waiters?.has(this) !== true || waiters.size <= MAX_URGENT_WAITERS;
-    const send = 'renew' in action && isUrgent ? this.#backend.renew : this.#backend.transact;
+    request: (options: RequestOptions) => Promise<Result>,
+  ): Promise<Result> {
     const { signal, unlink } = linkSignals(options.signal, this.#replaced);
     try {
-      return await send(bodyOf({ then: [action] }, this.#encoding), { ...options, signal });
+      return await request({ ...options, signal });
     } finally {
       unlink();
     }

@@ -110,6 +110,7 @@ export {
   type PlainTransaction,
 } from './plain.ts';
 export { decodeOutcomesLazily, type LazyOutcomes } from './lazy-items.ts';
+export { RenewalBatcher, renewalOf } from './renewal-batcher.ts';
 export { Session } from './session.ts';
 export { decodeTrace, encodeTrace, TRACE_BYTES, traceIn, type TraceContext } from './trace.ts';
 export { isInQueue, numberOfLease } from './lease-ids.ts';

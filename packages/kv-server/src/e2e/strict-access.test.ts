@@ -43,3 +43,21 @@ it("the strict access rules protect the history, the status and other users' lea
   await root.access.enable();
   expect(await outcomes()).toEqual(strict);
 });
+
+it("a renewal of another user's lease is denied, and the renewals that were sent with it succeed", async () => {
+  await using cluster = await startTestCluster({ accessControl: true });
+  const root = cluster.client;
+  const { token } = await cluster.createUser('shop', [{ prefix: 'shop/', access: 'readwrite' }]);
+  const shop = await cluster.connect({ token });
+  await using own = await root.lease({ ttlMs: 600_000 });
+  await using foreign = await root.lease({ ttlMs: 300_000 });
+  await root.put('shop/a', '', { lease: own.id });
+  await root.put('bank/a', '', { lease: foreign.id });
+  const renewals = [own, foreign, own].map(({ id }) => shop.transaction({ then: [{ renew: id }] }));
+  const renewed = { value: { succeeded: true, results: [{ lease: own.id, ttlMs: 600_000 }] } };
+  expect(await Promise.allSettled(renewals)).toMatchObject([
+    renewed,
+    { reason: { code: 'permission_denied', outcome: 'none' } },
+    renewed,
+  ]);
+});

@@ -1,4 +1,4 @@
-import type { Outcome, Transaction } from '@seaworthy/client/wire';
+import { RenewalBatcher, renewalOf, type Outcome, type Transaction } from '@seaworthy/client/wire';
 import { pause } from '@seaworthy/replica/internal';
 
 import { alwaysWritable } from '../../admission/semaphore.ts';
@@ -23,11 +23,6 @@ import { leaseOf, pastLogin, type EtcdStore } from './store.ts';
 /** Minimum TTL: a shorter lease could expire during a leader election. */
 const MIN_SECONDS = 2;
 const MAX_SECONDS = 9_000_000_000;
-/**
- * Maximum number of renewals in one transaction. Load shedding counts the transaction as one write, so it must stay
- * cheap.
- */
-const MAX_RENEWALS = 64;
 /** As in etcd, a client that requires a leader waits only this long for a leader, and then tries another member. */
 const REQUIRED_LEADER_MS = 3_000;
 /** A keepalive stream fails when more than this many of its transactions are waiting for a leader. */
@@ -129,8 +124,7 @@ export async function grant(
 
 /** Renews leases. A lease that does not exist or has expired is returned with a `ttlMs` of 0. */
 export async function renew(store: EtcdStore, ids: readonly Int[], call: CallContext): Promise<Renewal> {
-  const actions = ids.map((id) => ({ do: 'renew', lease: knownOrNone(id) }) as const);
-  const { outcomes, revision } = await store.transact(only(...actions), call);
+  const { outcomes, revision } = await store.transact(renewalOf(ids.map(knownOrNone)), call);
   return { revision, leases: outcomes as readonly Lease[] };
 }
 
@@ -152,9 +146,9 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
   readonly #outgoing: Outgoing<object>;
   readonly #call: CallContext;
   readonly #patienceMs: number;
+  readonly #batcher = new RenewalBatcher<Int>((ids) => this.#renewGathered(ids));
   #waiting = 0;
   #isOver = false;
-  #gathered: Int[] = [];
   #answered: Promise<void> = Promise.resolve();
 
   constructor(store: EtcdStore, outgoing: Outgoing<object>, call: CallContext) {
@@ -167,20 +161,15 @@ class KeepAlive implements Incoming<{ readonly ID: Int }> {
   }
 
   onMessage({ ID }: { readonly ID: Int }): void {
-    const count = this.#gathered.push(ID);
-    if (count === MAX_RENEWALS) this.#renewGathered();
-    else if (count === 1) queueMicrotask(() => this.#renewGathered());
+    this.#batcher.add(ID);
   }
 
   onEnd(): void {
-    this.#renewGathered();
+    this.#batcher.flush();
     void this.#answered.then(() => this.#outgoing.end());
   }
 
-  #renewGathered(): void {
-    const ids = this.#gathered;
-    if (ids.length === 0) return;
-    this.#gathered = [];
+  #renewGathered(ids: readonly Int[]): void {
     const before = this.#answered;
     this.#answered = this.#renew(ids, before).then(
       async ({ revision, leases }) => {
