@@ -88,16 +88,22 @@ export class Calls<Machine extends AnyStateMachine> {
   }
 
   /** `fence` runs right before the node accepts each attempt, and can keep the attempt out of the log by throwing. */
-  async propose(
+  propose(
     command: CommandOf<Machine>,
     given?: ProposeOptions,
     fence?: () => void,
   ): Promise<ResultOf<Machine>> {
-    const proposed = checkProposeOptions(given, this.#machine.newestLevel);
-    const payload = this.#machine.encodeCommand(command);
-    return await this.#pending.add(proposed.options, payload.length, (call) =>
-      this.#retrier.add(call, payload, proposed, fence),
-    );
+    // An async function would keep a second promise and all its variables alive for as long as the call waits.
+    try {
+      const proposed = checkProposeOptions(given, this.#machine.newestLevel);
+      const payload = this.#machine.encodeCommand(command);
+      return this.#pending.add(proposed.options, payload.length, (call) =>
+        this.#retrier.add(call, payload, proposed, fence),
+      );
+    } catch (error) {
+      // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- passes on what was thrown
+      return Promise.reject(error);
+    }
   }
 
   async read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value> {

@@ -18,13 +18,67 @@ export interface Call {
   onInterrupt: ((error: ReplicaError) => ReplicaError) | null;
 }
 
+/**
+ * Consecutive calls that began in the same millisecond with the same timeout. They share a timer, because with many
+ * calls in flight, the garbage collector must copy everything that each of them holds.
+ */
+interface Cohort {
+  readonly beganAt: number;
+  readonly timeoutMs: number;
+  /** A call that has ended is replaced by null, so that the others do not keep its command and result alive. */
+  readonly calls: (Call | null)[];
+  open: number;
+  readonly cancel: Cancel | null;
+}
+
+interface Caller {
+  readonly cohort: Cohort;
+  readonly bytes: number;
+  readonly signal: AbortSignal | undefined;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+class PendingCall implements Call {
+  isDone = false;
+  onInterrupt: Call['onInterrupt'] = null;
+  readonly caller: Caller;
+  /** The call's index in its cohort. */
+  readonly position: number;
+  readonly #onEnd: (call: PendingCall) => void;
+
+  constructor(caller: Caller, onEnd: (call: PendingCall) => void) {
+    this.caller = caller;
+    this.position = caller.cohort.calls.length;
+    this.#onEnd = onEnd;
+  }
+
+  resolve(value: unknown): void {
+    this.#end(this.caller.resolve, value);
+  }
+
+  reject(error: unknown): void {
+    this.#end(this.caller.reject, error);
+  }
+
+  #end(settle: (value: unknown) => void, value: unknown): void {
+    if (this.isDone) return;
+    this.isDone = true;
+    settle(value);
+    this.#onEnd(this);
+  }
+}
+
 /** The calls that wait on one member: their deadlines, signals and limits. */
 export class PendingCalls {
   readonly #clock: Clock;
   readonly #whyWaiting: () => string;
-  readonly #calls = new Set<Call>();
+  /** The cohorts that have open calls, oldest first. */
+  readonly #cohorts = new Set<Cohort>();
   /** All calls with the same signal share one listener, because Node warns if a signal has more than ten listeners. */
   readonly #signals = new Map<AbortSignal, { readonly calls: Set<Call>; readonly listener: () => void }>();
+  #newest: Cohort | null = null;
+  #count = 0;
   #bytes = 0;
   #refusal: ReplicaError | null = null;
   #onIdle: (() => void)[] = [];
@@ -38,37 +92,27 @@ export class PendingCalls {
   /** Calls `begin`, unless the call is refused at once. */
   add<Value>(options: CallOptions, bytes: number, begin: (call: Call) => void): Promise<Value> {
     const { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = options;
-    return new Promise((resolve, reject) => {
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    try {
       this.#admit(bytes, signal);
-      const end = (settle: (value: never) => void, value: unknown): void => {
-        if (call.isDone) return;
-        call.isDone = true;
-        cancel?.();
-        if (signal !== undefined) this.#unwatch(signal, call);
-        this.#calls.delete(call);
-        this.#bytes -= bytes;
-        settle(value as never);
-        if (this.#calls.size === 0) for (const run of this.#onIdle.splice(0)) run();
-      };
-      const call: Call = {
-        isDone: false,
-        resolve: (value) => end(resolve, value),
-        reject: (error) => end(reject, error),
-        onInterrupt: null,
-      };
-      // If the timeout is longer than a timer can wait, the call gets no deadline.
-      const cancel = timeoutMs > MAX_TIMER_MS ? null : this.#deadline(call, timeoutMs);
+      const cohort = this.#cohortOf(timeoutMs);
+      const call = new PendingCall({ cohort, bytes, signal, resolve, reject }, this.#onEnd);
+      cohort.calls.push(call);
+      cohort.open++;
       if (signal !== undefined) this.#watch(signal, call);
-      this.#calls.add(call);
+      this.#count++;
       this.#bytes += bytes;
       begin(call);
-    });
+    } catch (error) {
+      reject(error);
+    }
+    return promise as Promise<Value>;
   }
 
   /** Refuses new calls with `refusal`. Resolves once no call is waiting, or after `limitMs`. */
   drain(refusal: ReplicaError, limitMs: number): Promise<void> {
     this.#refusal ??= refusal;
-    if (this.#calls.size === 0) return Promise.resolve();
+    if (this.#count === 0) return Promise.resolve();
     return new Promise((resolve) => {
       this.#onIdle.push(this.#clock.schedule(limitMs, resolve), resolve);
     });
@@ -77,24 +121,48 @@ export class PendingCalls {
   /** Ends all calls, and refuses new ones. */
   close(error: ReplicaError): void {
     this.#refusal = error;
-    for (const call of this.#calls) interrupt(call, error);
+    for (const { calls } of this.#cohorts)
+      for (const call of calls) if (call !== null) interrupt(call, error);
   }
 
   #admit(bytes: number, signal: AbortSignal | undefined): void {
     if (this.#refusal !== null) throw this.#refusal;
     if (signal?.aborted === true) throw aborted(signal);
-    if (this.#calls.size < MAX_CALLS && this.#bytes + bytes <= MAX_BYTES) return;
+    if (this.#count < MAX_CALLS && this.#bytes + bytes <= MAX_BYTES) return;
     throw new ReplicaError(
       'busy',
-      `${this.#calls.size} calls with ${this.#bytes} bytes are waiting, and the limits are ${MAX_CALLS} and ${MAX_BYTES}; await some before making more`,
+      `${this.#count} calls with ${this.#bytes} bytes are waiting, and the limits are ${MAX_CALLS} and ${MAX_BYTES}; await some before making more`,
     );
   }
 
-  #deadline(call: Call, timeoutMs: number): Cancel {
-    return this.#clock.schedule(timeoutMs, () =>
-      interrupt(call, new ReplicaError('timeout', `no answer within ${timeoutMs} ms: ${this.#whyWaiting()}`)),
-    );
+  #cohortOf(timeoutMs: number): Cohort {
+    const beganAt = Math.floor(this.#clock.monotonicNow());
+    if (this.#newest?.beganAt === beganAt && this.#newest.timeoutMs === timeoutMs) return this.#newest;
+    // If the timeout is longer than a timer can wait, the calls get no deadline.
+    const cancel =
+      timeoutMs > MAX_TIMER_MS ? null : this.#clock.schedule(timeoutMs, () => this.#expire(cohort));
+    const cohort: Cohort = { beganAt, timeoutMs, calls: [], open: 0, cancel };
+    this.#cohorts.add(cohort);
+    return (this.#newest = cohort);
   }
+
+  #expire({ calls, timeoutMs }: Cohort): void {
+    const message = `no answer within ${timeoutMs} ms: ${this.#whyWaiting()}`;
+    for (const call of calls) if (call !== null) interrupt(call, new ReplicaError('timeout', message));
+  }
+
+  readonly #onEnd = (call: PendingCall): void => {
+    const { cohort, bytes, signal } = call.caller;
+    cohort.calls[call.position] = null;
+    if (--cohort.open === 0) {
+      cohort.cancel?.();
+      this.#cohorts.delete(cohort);
+      if (cohort === this.#newest) this.#newest = null;
+    }
+    if (signal !== undefined) this.#unwatch(signal, call);
+    this.#bytes -= bytes;
+    if (--this.#count === 0) for (const run of this.#onIdle.splice(0)) run();
+  };
 
   #watch(signal: AbortSignal, call: Call): void {
     const known = this.#signals.get(signal);
