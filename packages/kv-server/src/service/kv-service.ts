@@ -36,7 +36,6 @@ import {
   refusal,
   refusalOf,
   STOPPING,
-  TOO_MANY_WRITES,
   whyNoKey,
   withoutLength,
 } from './refusals.ts';
@@ -376,7 +375,7 @@ export class KvService {
     const { caller, forwardWrites = false, isLightClient = true } = context;
     const why =
       this.#whyNoWrites(forwardWrites) ??
-      this.#whyTooLate(sizeOf(encoded, cost), isLightClient, cost.scanCost) ??
+      this.#batcher.whyFull(sizeOf(encoded, cost), isLightClient, cost.scanCost) ??
       whyTooLong(encoded, this.#leaderTasks.isPending, this.#options);
     if (why !== null) return this.#refuse(respond, why);
     if (caller === 'trusted' || !(this.#guard.isOn || op === 'open-session'))
@@ -417,7 +416,7 @@ export class KvService {
       this.#whyClosed() ??
       this.#whyNoWrites(forwardWrites) ??
       whyNoKey(keyBytes, this.limits) ??
-      this.#whyTooLate(bytes, true);
+      this.#batcher.whyFull(bytes, true);
     return why === null ? null : this.refused(why);
   }
 
@@ -474,10 +473,6 @@ export class KvService {
   #whyNoWrites(forwardWrites: boolean): ErrorReply | null {
     if (this.#leads || forwardWrites || this.#options.forwardWrites === true) return null;
     return notLeading(this.#leader, this.#options.findUrl);
-  }
-
-  #whyTooLate(bytes: number, isLightClient: boolean, scanCost = 0): ErrorReply | null {
-    return this.#batcher.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
   }
 
   #admit(encoded: Uint8Array, respond: ReplyCallback): Operation | null {

@@ -1,4 +1,4 @@
-import type { Reply, TraceContext } from '@seaworthy/client/wire';
+import type { ErrorReply, Reply, TraceContext } from '@seaworthy/client/wire';
 import { RaftError, type Clock, type ProposalOutcome, type ReadOutcome } from '@seaworthy/core';
 
 import type { BulkThrottle } from '../admission/bulk-throttle.ts';
@@ -10,6 +10,7 @@ import type { Replies } from '../machine/kv-state-machine.ts';
 import type { ReplyCallback } from '../util/reply-callback.ts';
 import type { HandoverGate } from './handover-gate.ts';
 import type { KvNode } from './kv-node.ts';
+import { TOO_MANY_WRITES } from './refusals.ts';
 import { LARGE_BYTES, WriteBatch } from './write-batch.ts';
 import { sizeOf, type WriteCost } from './write-cost.ts';
 
@@ -132,6 +133,11 @@ export class WriteBatcher<Read> {
   /** The number of requests that are waiting for their answers. */
   get inFlight(): number {
     return this.#inFlight;
+  }
+
+  /** The refusal of a write that {@link isFull} would shed, or null. */
+  whyFull(bytes: number, isLightClient: boolean, scanCost = 0): ErrorReply | null {
+    return this.isFull(bytes, isLightClient, scanCost) ? TOO_MANY_WRITES : null;
   }
 
   /** Whether a write of about `bytes` would wait too long, and should be shed. */
