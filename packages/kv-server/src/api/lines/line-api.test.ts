@@ -224,7 +224,7 @@ describe('a request line', () => {
     expect(node.proposals - before).toBe(200);
   });
 
-  it('that grants or revokes a lease shares a log entry with other writes, in order', async () => {
+  it('that grants, renews or revokes a lease shares a log entry with other writes, in order', async () => {
     const { client, node } = await open();
     const before = node.proposals;
     const [put, show] = [
@@ -233,9 +233,20 @@ describe('a request line', () => {
     ];
     const grant = { op: 'grant', lease: 7, ttlMs: 60_000 };
     expect(
-      await client().ask(grant, put, { op: 'revoke', lease: 7 }, put, grant, put, show, show),
+      await client().ask(
+        grant,
+        { op: 'renew', lease: 7 },
+        put,
+        { op: 'revoke', lease: 7 },
+        put,
+        grant,
+        put,
+        show,
+        show,
+      ),
     ).toMatchObject([
       { lease: 7 },
+      { lease: 7, ttlMs: 60_000 },
       { succeeded: true },
       { deleted: 1 },
       { code: 'lease_not_found' },

@@ -196,7 +196,7 @@ export const LINE_OPERATIONS: ReadonlyMap<string, LineOperation> = new Map(
       { ttlMs: positive, lease: positive.optional() },
       ({ ttlMs, lease = 0 }, { execute }) => grantLease(execute, ttlMs, lease),
     ),
-    renew: operation('alone', { lease: positive }, ({ lease }, { execute }) => renewLease(execute, lease)),
+    renew: operation('write', { lease: positive }, ({ lease }, { execute }) => renewLease(execute, lease)),
     revoke: operation('write', { lease: positive }, ({ lease }, { execute }) => revokeLease(execute, lease)),
     lease: operation('read', { lease: positive, keys: flag, ...form }, (given, { execute }) =>
       showLease(execute, given.lease, given.keys, given),
