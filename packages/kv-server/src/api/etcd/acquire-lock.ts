@@ -113,9 +113,7 @@ async function waitInQueue(
   const lease = wanted === 0 ? (await grant(store, 0, DEFAULT_TTL_SECONDS, call)).lease.lease : wanted;
   const prefix = owned(prefixOf(name));
   const key = keyOf(prefix, lease);
-  const { revision, isAlone } = await enqueue(store, prefix, { key, value, lease }, call);
-  const holder = { key, revision, lease };
-  if (isAlone) return { ...holder, header: store.header(revision - 1) };
+  const holder = { key, revision: await enqueue(store, key, value, lease, call), lease };
   const waiter = pastDeadline(pastLogin(call));
   for (;;) {
     const { before, seenAt } = await predecessorOf(store, prefix, holder, waiter);
@@ -134,33 +132,27 @@ async function waitInQueue(
   }
 }
 
-/**
- * Puts `key`, and returns its create revision. A key that exists keeps its place in the queue. `isAlone` says that the
- * queue was empty, so that the lock is acquired without further round trips.
- */
+/** Puts `key`, and returns its create revision. A key that exists keeps its place in the queue. */
 async function enqueue(
   store: EtcdStore,
-  prefix: Uint8Array,
-  { key, value, lease }: Omit<LockRequest, 'name'> & { readonly key: Uint8Array },
+  key: Uint8Array,
+  value: Uint8Array | null,
+  lease: Int,
   call: CallContext,
-): Promise<{ readonly revision: number; readonly isAlone: boolean }> {
-  const isAbsent = { target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 };
-  const success = [{ request_put: { key, value: value ?? NOTHING, lease } }];
-  const behindOthers = { compare: [{ key, ...isAbsent }], success, failure: [{ request_range: { key } }] };
+): Promise<number> {
   const request = messages.txnRequest.complete({
-    compare: [{ key: prefix, range_end: prefixEnd(prefix), ...isAbsent }],
-    success,
-    failure: [{ request_txn: behindOthers }],
+    compare: [{ key, target: messages.COMPARE_TARGETS.indexOf('CREATE'), create_revision: 0 }],
+    success: [{ request_put: { key, value: value ?? NOTHING, lease } }],
+    failure: [{ request_range: { key } }],
   });
   const taken = await txn(store, request, call);
-  const existing = taken.responses?.[0]?.response_txn?.responses?.[0]?.response_range?.kvs?.at(0);
-  if (existing === undefined)
-    return { revision: Number(taken.header?.revision), isAlone: taken.succeeded === true };
+  const existing = taken.responses?.[0]?.response_range?.kvs?.at(0);
+  if (existing === undefined) return Number(taken.header?.revision);
   const revision = Number(existing.create_revision);
   // If the key is deleted before this change, the waiter's next read finds that out.
   if (value !== null && Buffer.compare(value, existing.value ?? NOTHING) !== 0)
     await changeEntry(store, { key, revision, lease }, value, call);
-  return { revision, isAlone: false };
+  return revision;
 }
 
 /** Sets the value of an entry, or deletes the entry if `value` is null. Succeeds only if it was still in its queue. */

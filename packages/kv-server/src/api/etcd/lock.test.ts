@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it } from 'vitest';
 
 import { ANONYMOUS, virtualEtcd } from '../../testing/etcd-store.ts';
 import type { UnaryMethod } from '../grpc/method.ts';
@@ -40,16 +40,3 @@ it.each(['Lock', 'Campaign', 'Leader', 'Proclaim', 'Resign'])(
     expect(store.machine.revision).toBeGreaterThan(revisionOfStep.at(-1) as number);
   },
 );
-
-it('a free lock is acquired in one step, and its holder can ask for it again', async () => {
-  const { store, done } = virtualEtcd();
-  const { answer, request } = lockMethods(store)['Lock'] as UnaryMethod;
-  const lock = (): Promise<unknown> =>
-    done(answer(request.complete({ name, lease: 7 }), ANONYMOUS, () => undefined));
-  await done(grant(store, 7, 60, ANONYMOUS));
-  const steps = vi.spyOn(store, 'execute');
-  const first = await lock();
-  expect(steps).toHaveBeenCalledOnce();
-  expect(first).toMatchObject({ header: store.header() });
-  expect(await lock()).toEqual(first);
-});

@@ -132,11 +132,6 @@ export interface RequestOpDraft {
   readonly request_range?: Draft<typeof rangeRequest.fields>;
   readonly request_put?: Draft<typeof putRequest.fields>;
   readonly request_delete_range?: Draft<typeof deleteRequest.fields>;
-  readonly request_txn?: {
-    readonly compare?: readonly Draft<typeof compare.fields>[];
-    readonly success?: readonly RequestOpDraft[];
-    readonly failure?: readonly RequestOpDraft[];
-  };
 }
 export interface ResponseOp {
   readonly response_range?: RangeResponse | undefined;
