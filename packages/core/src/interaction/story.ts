@@ -10,7 +10,7 @@ import { DEFAULT_LIMITS, type RaftLimits } from '../raft/config.ts';
 import { invariant } from '../raft/invariant.ts';
 import type { MembershipChange } from '../raft/membership-change.ts';
 import type { Restored } from '../raft/state.ts';
-import { nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
+import { logIndex, nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
 
 /**
  * Runs a story. A story is a text in which each command is followed by its output, which shows what the cluster did. A
@@ -27,6 +27,7 @@ import { nodeId, type NodeId, type SnapshotMeta } from '../raft/types.ts';
  * | `propose NODE COMMAND …` | proposes commands |
  * | `read NODE ID [now=MS]` | requests a linearizable read |
  * | `change NODE [+ID[@ADDRESS]] [~ID[@ADDRESS]] [-ID] …` | asks to add voters (+) or learners (~), or to remove (-) |
+ * | `watched NODE PEER …` | tells a leader that the clients of these followers wait for every commit |
  * | `transfer NODE TO` | transfers leadership |
  * | `step-down NODE`, `forget-leader NODE` | makes a leader step down, or a node forget its leader |
  * | `unreachable NODE PEER` | tells a node that messages to a peer were lost |
@@ -66,6 +67,11 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   },
   change: ({ cluster }, node, words) =>
     void cluster.step(node, { type: 'change-membership', changes: words.map(changeOf) }),
+  watched: ({ cluster }, node, peers) => {
+    const { term, commit } = cluster.node(node).view;
+    const message = { type: 'commit-request', term, index: logIndex(Math.max(1, commit)) } as const;
+    for (const peer of peers) cluster.step(node, { type: 'receive', from: nodeId(peer), message });
+  },
   transfer: ({ cluster }, node, [to = '']) => void cluster.step(node, { type: 'transfer', to: nodeId(to) }),
   'step-down': ({ cluster }, node) => void cluster.step(node, { type: 'step-down' }),
   'forget-leader': ({ cluster }, node) => void cluster.step(node, { type: 'forget-leader' }),

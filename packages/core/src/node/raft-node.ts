@@ -328,7 +328,7 @@ export class RaftNode<Result> {
     if (!this.#guard.admits(from, message)) return;
     this.#distances.received(from, message);
     const awaitsCommits =
-      message.type === 'append-request' &&
+      (message.type === 'append-request' || message.type === 'heartbeat-request') &&
       this.awaitsCommits() &&
       this.#options.transport.canSend?.(from, 'commit-request') === true;
     this.#step({ type: 'receive', from, message, overloaded: this.#isOverloaded(), awaitsCommits });

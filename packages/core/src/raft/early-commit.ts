@@ -20,10 +20,11 @@
 // The leader's commit index is then no longer the newest in the cluster. A follower may have acknowledged a write that
 // the leader has not committed, so every read waits for the highest index that the leader has announced; see
 // `readIndex`. Under writes, a read thus waits for a follower's disk. That is little beside a distant round trip, but
-// much beside a local one, or beside a read from a lease. So near followers are not told, and no follower is if leases
-// are used.
+// much beside a local one, or beside a read from a lease. So the leader tells only distant followers, only about
+// entries for which their clients wait, and never if leases are used.
+import { awaitCommit } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
-import type { EarlyCommit } from './message.ts';
+import type { CommitRequest, EarlyCommit } from './message.ts';
 import { reachedByQuorum } from './quorum.ts';
 import type { RaftState } from './state.ts';
 import { logIndex, type NodeId } from './types.ts';
@@ -33,7 +34,7 @@ export function durableOn(state: RaftState, leadership: Leadership, voter: NodeI
   return voter === state.id ? state.durability.index : (leadership.progress.get(voter)?.match ?? 0);
 }
 
-/** Tells each distant follower how far it may commit once it has stored the entries that it was sent. */
+/** Tells each distant follower how far it may commit the entries that it waits for, once it has stored them. */
 export function announceEarlyCommits(state: RaftState, leadership: Leadership): void {
   for (const [peer, progress] of leadership.progress) {
     if (progress.distance !== 'far' || progress.state !== 'replicate' || !mayAnnounce(state, leadership))
@@ -41,13 +42,21 @@ export function announceEarlyCommits(state: RaftState, leadership: Leadership): 
     const reached = reachedByQuorum(state.configuration, (voter) =>
       voter === peer ? Infinity : durableOn(state, leadership, voter),
     );
-    const index = logIndex(Math.min(reached, progress.next - 1));
+    const isWatched = leadership.ticks - progress.watchedAt < state.config.electionTicks;
+    const index = logIndex(Math.min(reached, progress.next - 1, isWatched ? Infinity : progress.awaitedThrough));
     const isNews = index > Math.max(progress.announced, progress.sentCommit);
     if (!isNews || state.log.termAt(index) !== state.term) continue;
     progress.announced = index;
     if (index > leadership.announced) leadership.announced = index;
     state.out.send(peer, { type: 'early-commit', term: state.term, index });
   }
+}
+
+/** A follower repeats this request for as long as its clients wait for every commit. */
+export function handleCommitRequest(state: RaftState, leadership: Leadership, peer: NodeId, { index }: CommitRequest): void {
+  const progress = leadership.progress.get(peer);
+  if (progress !== undefined) progress.watchedAt = leadership.ticks;
+  awaitCommit(state, leadership, peer, Math.min(index, state.log.last.index));
 }
 
 function mayAnnounce(state: RaftState, { lease }: Leadership): boolean {

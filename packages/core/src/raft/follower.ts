@@ -77,6 +77,9 @@ export function handleHeartbeat(state: RaftState, from: NodeId, request: Heartbe
   }
   state.commitTo(request.commit);
   state.out.send(from, { type: 'heartbeat-response', term: state.term, round: request.round });
+  // Tells the leader in advance, so that it can let this node commit the next entries early.
+  if (state.awaitsCommits && state.commit > 0)
+    state.out.send(from, { type: 'commit-request', term: state.term, index: state.commit });
 }
 
 /** Decides whether an offered snapshot is needed. The sender leads the current term. */

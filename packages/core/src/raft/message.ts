@@ -90,7 +90,10 @@ export interface EarlyCommit {
   readonly index: LogIndex;
 }
 
-/** A follower asks to be told at once when the entries up to `index` commit, and not only with the next heartbeat. */
+/**
+ * A follower's clients wait for every commit. It asks to be told at once when the entries up to `index` commit, and to be
+ * allowed to commit later entries early. The request accompanies its answers to appends and heartbeats.
+ */
 export interface CommitRequest {
   readonly type: 'commit-request';
   readonly term: Term;

@@ -42,6 +42,8 @@ export class Progress {
   sentCommit = 0;
   /** Null if the cluster does not use early commits, for which alone the distance matters. */
   distance: Distance | null = null;
+  /** The leader's tick at which the follower last said that its clients wait for every commit. */
+  watchedAt = -Infinity;
   /** The highest index that the follower was allowed to commit early. */
   announced = 0;
   /**

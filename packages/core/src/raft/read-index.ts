@@ -1,4 +1,5 @@
 import { isVoter } from './configuration.ts';
+import { announceEarlyCommits } from './early-commit.ts';
 import { awaitCommit, broadcastHeartbeat, sendRoundToQuickest } from './heartbeats.ts';
 import type { Leadership } from './leadership.ts';
 import type { ReadRequest } from './message.ts';
@@ -33,6 +34,7 @@ export function handleReadRequest(
     answer(state, reader, readIndex(state, leadership));
   else registerReads(state, leadership, [reader]);
   awaitCommit(state, leadership, follower, readIndex(state, leadership));
+  announceEarlyCommits(state, leadership);
 }
 
 /** Registers the reads that arrived before the leader had committed an entry of its own term, once it has done so. */

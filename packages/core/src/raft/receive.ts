@@ -1,4 +1,4 @@
-import { handleEarlyCommit } from './early-commit.ts';
+import { handleCommitRequest, handleEarlyCommit } from './early-commit.ts';
 import {
   handlePreVoteRequest,
   handlePreVoteResponse,
@@ -8,7 +8,6 @@ import {
 } from './election.ts';
 import { becomeFollower, handleAppend, handleHeartbeat } from './follower.ts';
 import { handleProposeAnswer, handleProposeRequest, handleReadResponse } from './forwarding.ts';
-import { awaitCommit } from './heartbeats.ts';
 import { handleAppendAccepted, handleAppendRejected, handleHeartbeatResponse } from './leader.ts';
 import type { Leadership } from './leadership.ts';
 import type {
@@ -95,7 +94,7 @@ function receiveRequest(
   if (!state.peers.includes(from)) state.ignore(from, 'unknown_peer');
   else if (message.type === 'read-request') handleReadRequest(state, leadership, from, message);
   else if (message.type === 'propose-request') handleProposeRequest(state, leadership, from, message);
-  else awaitCommit(state, leadership, from, Math.min(message.index, state.log.last.index));
+  else handleCommitRequest(state, leadership, from, message);
 }
 
 function receiveFromLeader(

@@ -71,8 +71,14 @@ function write(member: RunningMember, text: string): Promise<number> {
   return durationOf(async () => expect(await cluster.propose(member, text)).toMatchObject({ ok: true }));
 }
 
-/** The time until a follower applies what is proposed to the leader just after a heartbeat. */
+async function watch({ node }: RunningMember): Promise<void> {
+  node.awaitsCommits = () => true;
+  await run(2 * ROUND_TRIP_MS);
+}
+
+/** The time until a follower with a watch applies what is proposed to the leader just after a heartbeat. */
 async function untilSeen(leader: RunningMember, follower: RunningMember): Promise<number> {
+  await watch(follower);
   const before = sent.length;
   await cluster.until(() => sent.slice(before).some(({ type }) => type === 'heartbeat-request'));
   leader.node.propose(new TextEncoder().encode('x'), () => undefined);
@@ -95,7 +101,8 @@ describe('a distant follower', () => {
   });
 
   it('answers a read after one round trip, while the leader is written to', async () => {
-    const [leader, follower] = await start();
+    const [leader, follower, other] = await start();
+    await watch(other);
     const reading = durationOf(() => cluster.read(follower));
     cluster.clock.schedule(ROUND_TRIP_MS / 2 - 10, () =>
       leader.node.propose(Uint8Array.of(120), () => undefined),
@@ -120,6 +127,7 @@ describe('a distant follower', () => {
 
   it('answers a read that waits for an entry which is never committed, once a new leader has been elected', async () => {
     const [leader, follower] = await start();
+    await watch(follower);
     isLost = (_, { type }) => type === 'append-request';
     for (const text of 'xyz') leader.node.propose(new TextEncoder().encode(text), () => undefined);
     await cluster.until(() => countOf('early-commit') > 0);
@@ -153,6 +161,24 @@ describe('a distant follower', () => {
     expect(countOf('early-commit')).toBe(0);
   });
 
+  it("does not make the leader's reads wait for a disk while it has no clients", async () => {
+    const [leader] = await start();
+    isLost = (_, { type }) => type === 'append-accepted';
+    leader.node.propose(Uint8Array.of(120), () => undefined);
+    await run(ROUND_TRIP_MS);
+    expect(await durationOf(() => cluster.read(leader))).toBeLessThan(ROUND_TRIP_MS + SLACK_MS);
+    expect(countOf('early-commit')).toBe(0);
+  });
+
+  it('is sent no more early commits after its last watch has ended', async () => {
+    const [leader, follower] = await start();
+    await watch(follower);
+    follower.node.awaitsCommits = () => false;
+    await run(3_000);
+    await write(leader, 'x');
+    expect(countOf('early-commit')).toBe(0);
+  });
+
   it('hears of a commit of five voters at once', async () => {
     const [leader, follower] = await start({ size: 5 });
     expect(await untilSeen(leader, follower)).toBeLessThan(1.5 * ROUND_TRIP_MS + SLACK_MS);
@@ -169,30 +195,28 @@ describe('a near follower', () => {
   });
 
   it('is not taken to be distant because a few round trips were slow', async () => {
-    const [leader] = await start({ roundTripMs: 0 });
+    const [, follower] = await start({ roundTripMs: 0 });
     roundTripMs = 50;
-    for (let count = 0; count < 6; count++) await write(leader, 'x');
+    for (let count = 0; count < 3; count++) await write(follower, 'x');
     expect(countOf('early-commit')).toBe(0);
   });
 
   it('is sent no more early commits once it has come near', async () => {
-    const [leader] = await start();
+    const [, follower] = await start();
     roundTripMs = 0;
     await run(2 * ROUND_TRIP_MS + 100);
-    await write(leader, 'x');
+    await write(follower, 'x');
     expect(countOf('early-commit')).toBe(0);
   });
 
   it('hears of a commit at once only if its clients wait for commits', async () => {
     const [leader, follower, other] = await start({ roundTripMs: 0 });
-    follower.node.awaitsCommits = () => true;
     expect(await untilSeen(leader, follower)).toBeLessThan(SLACK_MS);
-    expect([other.machine.text, countOf('commit-request')]).toEqual(['', 1]);
+    expect(other.machine.text).toBe('');
   });
 
   it('does not ask a leader of an older release to report commits', async () => {
     const [leader, follower] = await start({ roundTripMs: 0, old: 'n1' });
-    follower.node.awaitsCommits = () => true;
     await untilSeen(leader, follower);
     expect(countOf('commit-request')).toBe(0);
   });

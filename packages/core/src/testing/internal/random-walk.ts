@@ -56,7 +56,7 @@ export class RandomWalk {
     if (envelope === undefined) return;
     const cut = this.#isolated.has(envelope.from) !== this.#isolated.has(envelope.to);
     if (cut) network.splice(position, 1);
-    else this.cluster.deliver(position, this.#random.chance(0.1));
+    else this.cluster.deliver(position, this.#random.chance(0.3));
   }
 
   lose(): void {
