@@ -20,6 +20,7 @@ import { NO_OPTIONS, promised, refusalOf, type CallFor } from './connection/prom
 import { SessionManager } from './connection/session-manager.ts';
 import { heartbeat, WatchCall } from './connection/watch-call.ts';
 import { WatchChannels } from './connection/watch-channels.ts';
+import { WriteRouter } from './connection/write-router.ts';
 import { isSeaworthyError, SeaworthyError } from './errors.ts';
 import { interceptClient } from './intercept/intercept-methods.ts';
 import { bodyOf, encodingOf, type Backend, type RequestOptions } from './keys/backend.ts';
@@ -73,8 +74,11 @@ export class Client extends Keyspace {
   readonly #book: AddressBook;
   readonly #events: Emitter<ClientEvents>;
   readonly #channel: Channel;
-  /** A second channel to the leader. It connects only when a lease renewal is stuck behind other messages. */
+  /** A second channel to the leader. It connects only when a lease renewal is repeated; see `hedge`. */
   readonly #renewals: Channel;
+  /** A third one, for the writes that bypass a nearby follower. Renewals must not wait behind those. */
+  readonly #direct: Channel;
+  readonly #router = new WriteRouter();
   readonly #sessions: SessionManager;
   /** Channels for serializable reads, keyed by their endpoints; created on demand. */
   readonly #local = new Map<string, Channel>();
@@ -106,9 +110,7 @@ export class Client extends Keyspace {
       ports,
       backoff,
       open: () => this.#openSession(),
-      submit: (call) => {
-        this.#channel.submit(call);
-      },
+      submit: (call) => call.submit(),
     });
     this.#channel = this.#newChannel(endpoints, 'leader', {
       onConnect: (endpoint, { node }) => {
@@ -123,7 +125,8 @@ export class Client extends Keyspace {
         this.#onLeader(leader);
       },
     });
-    this.#renewals = this.#newChannel(endpoints, 'leader', NO_HOOKS);
+    this.#renewals = this.#newChannel(endpoints, 'only-leader', NO_HOOKS);
+    this.#direct = this.#newChannel(endpoints, 'only-leader', NO_HOOKS);
     this.#watching = new WatchChannels({
       create: () => this.#newChannel(endpoints, 'any', NO_HOOKS),
       heartbeat: (channel) => heartbeat(channel, this.#open, this.#settings),
@@ -315,8 +318,7 @@ export class Client extends Keyspace {
     const last = this.#sessions.close();
     for (const call of this.#openings.clear()) call.abandon('closed', 'the client was closed');
     this.#channel.close(last);
-    this.#renewals.close();
-    for (const channel of this.#local.values()) channel.close();
+    for (const channel of [this.#renewals, this.#direct, ...this.#local.values()]) channel.close();
     this.#watching.close();
   };
 
@@ -325,9 +327,11 @@ export class Client extends Keyspace {
     options: CallOptions,
     toResult: (answer: Answer) => Result,
   ): CallFor<Result> {
-    const call = this.#newCall(request, options, this.#channel, toResult);
+    const call = this.#router.route(request, this.#channel, this.#direct, (channel) =>
+      this.#newCall(request, options, channel, toResult),
+    );
     if (this.#settings.session) this.#sessions.submit(call);
-    else this.#channel.submit(call);
+    else call.submit();
     return call;
   }
 
@@ -369,24 +373,20 @@ export class Client extends Keyspace {
   }
 
   get #channels(): readonly Channel[] {
-    return [this.#channel, this.#renewals, ...this.#local.values(), ...this.#watching.channels];
+    return [this.#channel, this.#renewals, this.#direct, ...this.#local.values(), ...this.#watching.channels];
   }
 
   async #renew(request: Request, options: CallOptions): Promise<Answer> {
     const first = this.#write(request, options, detached);
-    return (await hedge(this.#settings.ports.clock, this.#channel, first, () => {
-      const channel = this.#renewals;
-      const call = new Call({
-        open: this.#open,
-        timeoutMs: Infinity,
-        signal: options.signal,
-        request,
-        toResult: detached,
-        channel,
-      });
-      channel.submit(call);
-      return call;
-    })) as Answer;
+    const again = {
+      open: this.#open,
+      timeoutMs: Infinity,
+      signal: options.signal,
+      request,
+      toResult: detached,
+    };
+    const repeat = (): Call => new Call({ ...again, channel: this.#renewals });
+    return (await hedge(this.#settings.ports.clock, this.#channel, first, repeat)) as Answer;
   }
 
   #openSession(): Promise<Answer> {
@@ -448,15 +448,14 @@ export class Client extends Keyspace {
 
   #newChannel(
     endpoints: readonly Endpoint[],
-    target: 'leader' | 'any',
+    target: 'leader' | 'only-leader' | 'any',
     hooks: Omit<ChannelHooks, 'onSessionExpired'>,
   ): Channel {
     const { attemptTimeoutMs, backoff, discover, ports } = this.#settings;
     // A read for an explicitly chosen endpoint must not be answered by another server.
     const anyMember = endpoints === this.#settings.endpoints;
-    const book = this.#book;
-    const leader = target === 'leader';
-    const options = { endpoints, leader, discover, anyMember, attemptTimeoutMs, backoff, ports, book };
+    const place = { endpoints, anyMember, leader: target !== 'any', mayMove: target !== 'only-leader' };
+    const options = { ...place, discover, attemptTimeoutMs, backoff, ports, book: this.#book };
     return new Channel(options, {
       ...hooks,
       onSessionExpired: (call) => {

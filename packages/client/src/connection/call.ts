@@ -23,7 +23,11 @@ export interface CallOptions extends PendingOptions {
   /** Converts the answer to the promise's result. */
   readonly toResult: (answer: Answer) => unknown;
   /** The channel that carries the call. */
-  readonly channel: FailureSource & { readonly isTransferring: boolean; readonly hasStuckWrites?: boolean };
+  readonly channel: FailureSource & {
+    readonly isTransferring: boolean;
+    readonly hasStuckWrites?: boolean;
+    submit(call: Call): void;
+  };
   /** How many times the timeout restarts if it expires while the channel is transferring. Default 0. */
   readonly extensions?: number;
 }
@@ -144,6 +148,11 @@ export class Call extends Pending {
   refuse(error: SeaworthyError): void {
     if (!this.mayHaveHappened) this.fail(error);
     else this.#failUnknown('a later attempt was refused', error);
+  }
+
+  /** Hands the call to its channel. */
+  submit(): void {
+    this.#channel.submit(this);
   }
 
   get isTransferring(): boolean {

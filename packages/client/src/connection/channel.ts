@@ -27,7 +27,8 @@
 //   switch to a restored cluster.
 // - watch-channels.ts gives watches their own connections, with heartbeats that reveal a dead server. watch-call.ts
 //   resumes a watch after the last revision received.
-// - hedge.ts repeats a lease renewal on a second connection when it is stuck behind other traffic.
+// - hedge.ts repeats a lease renewal on a second connection to the leader, when the first is busy or leads to a nearby
+//   follower. In the latter case, write-router.ts sends bulk writes straight to the leader.
 
 import { SeaworthyError } from '../errors.ts';
 import { backoffDelay } from '../system/backoff.ts';
@@ -41,6 +42,11 @@ import { LeaderProbe } from './leader-probe.ts';
 import type { Link, LinkOwner } from './link.ts';
 import { NearestMember } from './nearest-member.ts';
 import type { ReadyWait } from './pending.ts';
+
+export interface ChannelOptions extends LeaderFinderOptions {
+  /** Whether the channel may move from a distant server to a nearby follower. */
+  readonly mayMove: boolean;
+}
 
 export interface ChannelHooks {
   onConnect(endpoint: Endpoint, welcome: Welcome): void;
@@ -61,7 +67,7 @@ export const NO_HOOKS: Pick<ChannelHooks, 'onConnect' | 'onDisconnect' | 'onLead
  * link when it fails. Calls made in one tick of the event loop are sent in one frame.
  */
 export class Channel implements LinkOwner {
-  readonly #options: LeaderFinderOptions;
+  readonly #options: ChannelOptions;
   readonly #hooks: ChannelHooks;
   readonly #finder: LeaderFinder;
   readonly #probe: LeaderProbe;
@@ -80,7 +86,7 @@ export class Channel implements LinkOwner {
   #orders = 0;
   #closed = false;
 
-  constructor(options: LeaderFinderOptions, hooks: ChannelHooks) {
+  constructor(options: ChannelOptions, hooks: ChannelHooks) {
     this.#options = options;
     this.#hooks = hooks;
     this.#finder = new LeaderFinder(options, {
@@ -130,6 +136,11 @@ export class Channel implements LinkOwner {
   /** Whether the channel uses a follower in place of the leader. */
   get isForwarding(): boolean {
     return this.#current?.isForwarding === true;
+  }
+
+  /** Whether the channel has chosen a follower although it can reach the leader. */
+  get usesNearbyFollower(): boolean {
+    return this.#current !== undefined && this.#nearest.hasChosen(this.#current);
   }
 
   submit(call: Call): void {
@@ -196,7 +207,8 @@ export class Channel implements LinkOwner {
       this.#pauses = 0;
       if (link.isForwarding) this.#probe.poll();
       // A channel for serializable reads keeps its server, because the next one might return older data.
-      if (this.#options.leader || call.request.op === 'watch') this.#nearest.poll();
+      const { leader, mayMove } = this.#options;
+      if (mayMove && (leader || call.request.op === 'watch')) this.#nearest.poll();
     }
     if (!call.settled) {
       const verdict = call.receive(reply);

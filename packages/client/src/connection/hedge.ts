@@ -6,8 +6,9 @@ const MAX_DELAY_MS = 500;
 
 /**
  * A hedged request, which avoids head-of-line blocking. If `call` stays unanswered while `channel` is busy with other
- * messages, `repeat` sends the same request on another connection. The first answer wins, so the request must be
- * idempotent.
+ * messages, the call that `repeat` creates sends the same request on another connection. The first answer wins, so the request must be
+ * idempotent. Beside a nearby follower, the request is repeated at once, because noticing that the follower hangs would
+ * take longer than a short lease lasts.
  */
 export async function hedge(
   clock: ClientClock,
@@ -21,14 +22,18 @@ export async function hedge(
   try {
     return await new Promise((resolve, reject) => {
       call.promise.then(resolve, reject);
-      const check = (): void => {
-        cancel = clock.schedule(delayMs, check);
-        if (call.settled || second?.settled === false || channel.quietMs >= delayMs) return;
+      const sendAgain = (): void => {
         second = repeat();
+        second.submit();
         // The first call reports any failure.
         second.promise.then(resolve, () => undefined);
       };
+      const check = (): void => {
+        cancel = clock.schedule(delayMs, check);
+        if (!call.settled && second?.settled !== false && channel.quietMs < delayMs) sendAgain();
+      };
       cancel = clock.schedule(delayMs, check);
+      if (channel.usesNearbyFollower) sendAgain();
     });
   } finally {
     cancel?.();

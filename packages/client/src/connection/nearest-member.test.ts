@@ -133,6 +133,37 @@ describe('a client that uses a nearby follower', () => {
     expect(route).toEqual(['n1', 'n3', 'n1']);
   });
 
+  it('renews a lease at the leader too, and so on time when the follower hangs', async () => {
+    const { world, client, leader, near, write } = await besideFollower();
+    const renewals = (): number =>
+      leader.received.filter(({ command }) => command.request.op === 'txn').length;
+    const lease = await world.until(client.lease({ ttlMs: 2000 }));
+    await write(20_000);
+    const before = renewals();
+    near.onRequest = () => undefined;
+    await world.clock.advance(1000);
+    expect(renewals()).toBeGreaterThan(before);
+    await world.clock.advance(5000);
+    expect(lease.signal.aborted).toBe(false);
+  });
+
+  it('sends a long write straight to the leader, and stays with the follower', async () => {
+    const { world, client, leader, near, route } = await besideFollower();
+    await world.until(Promise.all([client.put('long', 'x'.repeat(40_000)), client.put('short', 'x')]));
+    const putsAt = ({ received }: typeof near): number[] =>
+      received.flatMap(({ command: { request } }) => (request.op === 'put' ? [request.value.length] : []));
+    expect([putsAt(leader), putsAt(near), route]).toEqual([[40_000], [1], ['n1', 'n3']]);
+  });
+
+  it('sends the excess of a burst straight to the leader, and later writes through the follower again', async () => {
+    const { world, client, leader, near, write } = await besideFollower();
+    await world.until(Promise.all(Array.from({ length: 10 }, () => client.put('k', 'x'.repeat(10_000)))));
+    const putsAt = ({ received }: typeof near): number =>
+      received.filter(({ command }) => command.request.op === 'put').length;
+    expect([putsAt(leader), putsAt(near)]).toEqual([7, 3]);
+    expect(await write(1)).toBe(ONE_ROUND_TRIP);
+  });
+
   it('stays if the whole cluster becomes slow', async () => {
     const { world, write, route } = await besideFollower();
     for (const member of world.members) member.quorumMs = 600;

@@ -2,9 +2,23 @@ import type { Client } from '../client.ts';
 import { FakeServer, type Peer, type Received } from '../testing/fake-server.test.support.ts';
 import { refusal } from '../testing/model-store.test.support.ts';
 import { World } from '../testing/world.test.support.ts';
-import { decodeWatch, encodeWelcome, FRAME_FORWARD, type Reply } from '../wire/index.ts';
+import {
+  decodeTransaction,
+  decodeWatch,
+  encodeOutcomes,
+  encodeWelcome,
+  FRAME_FORWARD,
+  type Reply,
+} from '../wire/index.ts';
 
 export const ROUND_TRIP_MS = 100;
+
+/** The reply to a transaction that grants, renews or revokes lease 1, whose TTL is two seconds. */
+function leaseReply(body: Uint8Array): Reply {
+  const lease = { did: 'lease', lease: 1, ttlMs: 2000, leftMs: 2000, keys: [] } as const;
+  const result = encodeOutcomes(decodeTransaction(body).then.map(() => lease));
+  return { ok: true, answer: { succeeded: true, revision: 0, current: null, session: 0, result } };
+}
 
 /** A member that answers once it has heard from a majority, which takes the same time on a leader and on a follower. */
 class Member extends FakeServer {
@@ -70,7 +84,7 @@ class Member extends FakeServer {
       return received.reply(refusal('not_leader', this.leader, `http://${this.leader}:1`));
     if (this.isFull) return received.reply(refusal('busy'));
     // The write takes effect even if this member never hears of the commit.
-    const reply = store.apply(received.bytes);
+    const reply = request.op === 'txn' ? leaseReply(request.body) : store.apply(received.bytes);
     after(this.quorumMs, () => reply);
   }
 }
