@@ -49,10 +49,10 @@ export class MessageRing {
     this.#nextNumber = nextNumber;
   }
 
-  see(to: NodeId, message: Message): void {
+  readonly see = (to: NodeId, message: Message): void => {
     if (isOfElection(message)) this.#add(to, message, 1);
     else if (this.#watchedUntil > 0) this.#sample(to, message);
-  }
+  };
 
   /** The messages after a sequence number, oldest first. Turns sampling on. */
   after(number: number): readonly SeenMessage[] {
@@ -93,13 +93,18 @@ export class MessageRing {
   }
 }
 
-/** Wraps a transport so that `onSend` sees every message sent. */
+/** Wraps a transport so that `onSend` sees every message sent, and `onReceive` may replace each that arrives. */
 export function tapTransport(
   transport: Transport,
   onSend: (to: NodeId, message: Message) => void,
+  onReceive: (message: Message) => Message,
 ): Transport {
   return {
-    start: (handler) => transport.start(handler),
+    start: (handler) =>
+      transport.start({
+        ...handler,
+        onMessage: (from, message) => handler.onMessage(from, onReceive(message)),
+      }),
     send: (to, message) => {
       transport.send(to, message);
       onSend(to, message);

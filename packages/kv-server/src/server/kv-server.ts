@@ -341,7 +341,7 @@ export class KvServer {
       },
       wrapTransport: (transport) => {
         monitor.meters.peers.attach(transport);
-        return tapTransport(transport, (to, message) => monitor.messages.see(to, message));
+        return tapTransport(transport, monitor.messages.see, this.#service.leaderTasks.stampForwarded);
       },
       onCertificates: (certificates) => this.#keep('peers', certificates),
       onMembership: (membership) => {

@@ -75,7 +75,8 @@ export class KvService {
    */
   readonly startup = { recoveredAt: null as number | null, hasHadLeader: false };
   readonly #options: KvServiceOptions;
-  readonly #leaderTasks: LeaderTasks;
+  /** @internal */
+  readonly leaderTasks: LeaderTasks;
   readonly #levelGate: LevelGate;
   /** @internal */
   readonly watchService: WatchService;
@@ -110,7 +111,7 @@ export class KvService {
     this.rates = RateLimiter.of(options.clock, options.rates);
     this.handoverGate = new HandoverGate(options.clock);
     this.#levelGate = new LevelGate(options, this);
-    this.#leaderTasks = new LeaderTasks(options, (tick, done) =>
+    this.leaderTasks = new LeaderTasks(options, (tick, done) =>
       this.#write('close-session', tick, done, TRUSTED),
     );
     this.scans = new ScanScheduler(options.clock, this.bulkThrottle);
@@ -126,11 +127,8 @@ export class KvService {
       },
     });
     [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
-    // A leader always counts as caught up. It applies the entries that it commits, and it steps down if it cannot reach
-    // a majority.
-    this.watchService = new WatchService(options, this.#guard, this.#counters, this.memoryGuard, (done) =>
-      this.#leads ? done(true) : this.#node?.read(({ ok }) => done(ok)),
-    );
+    const host = { node: () => this.#node, leads: () => this.#leads };
+    this.watchService = new WatchService(options, this.#guard, this.#counters, this.memoryGuard, host);
     this.#reads = new Reads(options, this.#guard, this.memoryGuard, this.#counters);
     this.#batcher = new WriteBatcher({
       clock: options.clock,
@@ -138,9 +136,8 @@ export class KvService {
       memoryGuard: this.memoryGuard,
       gate: this.handoverGate,
       done: this.writesDone,
-      // Only the leader stamps the log time. A forwarded write carries no time, and the leader's ticker advances the
-      // log time instead.
-      logTime: () => (this.#leads ? this.#leaderTasks.stamp() : 0),
+      // Only the leader stamps the log time. It does so for a forwarded write when that arrives.
+      logTime: () => (this.#leads ? this.leaderTasks.stamp() : 0),
       onReply: (respond, reply) => respond(this.#counters.replied(reply)),
       onFailure: (respond, error) => this.#refuseFor(respond, error),
       onRead: (read, outcome) =>
@@ -211,7 +208,7 @@ export class KvService {
    * commits before its leader.
    */
   get isAhead(): boolean {
-    return this.#leaderTasks.isSettled && this.#node?.mayBeOvertaken !== true;
+    return this.leaderTasks.isSettled && this.#node?.mayBeOvertaken !== true;
   }
 
   /** The leader, as far as this node knows. */
@@ -376,7 +373,7 @@ export class KvService {
     const why =
       this.#whyNoWrites(forwardWrites) ??
       this.#batcher.whyFull(sizeOf(encoded, cost), isLightClient, cost.scanCost) ??
-      whyTooLong(encoded, this.#leaderTasks.isPending, this.#options);
+      whyTooLong(encoded, this.leaderTasks.isPending, this.#options);
     if (why !== null) return this.#refuse(respond, why);
     if (caller === 'trusted' || !(this.#guard.isOn || op === 'open-session'))
       return this.#write(op, encoded, respond, context, cost);
@@ -390,8 +387,8 @@ export class KvService {
     };
     if (!this.#guard.isOn) return go(null);
     const judge = this.#guard.judge.bind(this.#guard, caller, encoded);
-    const admitsAtOnce = this.#leads ? this.#leaderTasks.isSettled : this.#guard.mayForwardAtOnce(caller);
-    judgeWrite(admitsAtOnce, (run) => this.#whenUpToDate(respond, run), judge, go);
+    const admitsAtOnce = this.#leads ? this.leaderTasks.isSettled : this.#guard.mayForwardAtOnce(caller);
+    judgeWrite(admitsAtOnce, caller, (run) => this.#whenUpToDate(respond, run), judge, go);
   }
 
   /**
@@ -454,7 +451,7 @@ export class KvService {
   }
 
   #stopTimers(): void {
-    this.#leaderTasks.stop();
+    this.leaderTasks.stop();
     this.watchService.stopTimers();
   }
 
@@ -505,8 +502,8 @@ export class KvService {
     this.startup.hasHadLeader ||= leader !== null;
     this.watchService.watches.follow(leader !== null);
     this.#levelGate.refuseIfHopeless();
-    this.#leaderTasks.stop();
-    if (this.#leads) this.#leaderTasks.start(node);
+    this.leaderTasks.stop();
+    if (this.#leads) this.leaderTasks.start(node);
     // This must come last, because the writes that were held back need the new leader's log time.
     this.handoverGate.onLeader(leader);
   }

@@ -74,7 +74,7 @@ export function leaseMethods(store: EtcdStore): Readonly<Record<string, Method>>
       },
     ),
     LeaseLeases: unary(messages.nothing, messages.leasesResponse, (_, call) =>
-      listInTurn(store, only({ do: 'leases' }), true, call, ({ outcomes, revision }) => {
+      listInTurn(store, only({ do: 'leases' }), false, call, ({ outcomes, revision }) => {
         const { leases } = outcomes[0] as Extract<Outcome, { did: 'leases' }>;
         return {
           header: store.header(revision),

@@ -80,12 +80,13 @@ export class AccessGuard {
 
   /**
    * Whether a follower may admit the caller's write by its own copy of the rights, which saves a round trip to the
-   * leader. The replicas must check all of it again, and they do not check the expiry of a login. The caller must also
-   * retry if a new right arrives only during the check, and only native clients do so by themselves.
+   * leader. The replicas must check all of it again, and they do not check the expiry of a login. A new right may
+   * arrive only during the check. An HTTP request then proceeds, and a native client retries, but other callers would fail.
    */
   mayForwardAtOnce(caller: Caller): boolean {
     const { access, level } = this.#machine;
-    if (caller.door !== 'websocket' || !rulesAt(level).checksSenders) return false;
+    if ((caller.door !== 'websocket' && caller.door !== 'http') || !rulesAt(level).checksSenders)
+      return false;
     const identity = this.authenticator.of(caller);
     const hasToken = identity !== null && 'by' in identity && identity.by === 'token';
     return !hasToken || access.tokens.get(identity.credential)?.isLogin !== true;

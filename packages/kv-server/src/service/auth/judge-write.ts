@@ -2,10 +2,11 @@ import { isRefusalRetryable, type ErrorReply } from '@seaworthy/client/wire';
 
 import { refusal } from '../refusals.ts';
 import type { OnVerdict } from './access-guard.ts';
+import type { Caller } from './caller.ts';
 
 /**
  * The refusal of a write that turns out to be allowed only after the read barrier. Proposing the write at that point
- * would put it behind later writes of its connection.
+ * would put it behind later writes of its connection. HTTP requests have no order, and are not refused.
  */
 const RIGHTS_CHANGED: ErrorReply = refusal('busy', 'the rights were changed a moment ago; try again');
 
@@ -16,6 +17,7 @@ const RIGHTS_CHANGED: ErrorReply = refusal('busy', 'the rights were changed a mo
  */
 export function judgeWrite(
   admitsAtOnce: boolean,
+  { door }: Caller,
   whenUpToDate: (run: () => void) => void,
   judge: (done: OnVerdict) => void,
   done: OnVerdict,
@@ -23,6 +25,7 @@ export function judgeWrite(
   if (!admitsAtOnce) return whenUpToDate(() => judge(done));
   judge((denied, sender) => {
     if (denied === null || isRefusalRetryable(denied)) done(denied, sender);
+    else if (door === 'http') whenUpToDate(() => judge(done));
     else whenUpToDate(() => judge((why) => done(why ?? RIGHTS_CHANGED)));
   });
 }

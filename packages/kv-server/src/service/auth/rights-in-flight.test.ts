@@ -301,11 +301,11 @@ describe('a leader that does not know yet that it was deposed', () => {
     const permission = { key: btoa('b'), end: null, read: true, write: true };
     const granted = service.privileges.change(STRANGER, { do: 'set-permission', name: 'r', permission });
     clock.runDeferred();
-    const sent = send(write('b'), ANN);
+    const sent = send(write('b'), { ...ANN, door: 'lines' });
     node.release();
     await granted;
     expect((await replies(sent)).map(codeOf)).toEqual(['busy']);
-    expect((await replies(send(write('b'), ANN))).map(codeOf)).toEqual(['ok']);
+    expect((await replies(send(write('b'), { ...ANN, door: 'lines' }))).map(codeOf)).toEqual(['ok']);
   });
 });
 
@@ -377,7 +377,12 @@ describe('a follower that forwards a write', () => {
 
   it.each([
     ['does not ask the leader first for a native client', NATIVE, 0],
-    ['asks the leader first for an HTTP client, which would not retry', ANN, 1],
+    ['does not ask the leader first for an HTTP client', ANN, 0],
+    [
+      'asks the leader first for a client of the line protocol, which would not retry',
+      { ...ANN, door: 'lines' as const },
+      1,
+    ],
     [
       'asks the leader first for a login, which may have expired',
       { ...NATIVE, authorization: 'Bearer login.secret' },
@@ -399,5 +404,52 @@ describe('a follower that forwards a write', () => {
     expect(machine.access.tokens.get('ann')).toBeDefined();
     node.release();
     expect([(await replies(sent)).map(codeOf), machine.revision]).toEqual([['unauthenticated'], 0]);
+  });
+});
+
+describe('a server that has not applied an acknowledged change of rights', () => {
+  const grant = { key: btoa('b'), end: null, read: true, write: true };
+
+  async function lagging(role: 'leader' | 'follower', change: AccessChange) {
+    const parts = await setUp();
+    const { clock, node, service, send, replies } = parts;
+    await replies(...['a', 'b'].map((key) => send({ op: 'put', key: text(key), value: text('v') }, ROOT)));
+    if (role === 'follower') node.emit({ type: 'role', role, term: term(2), leader: nodeId('n2') });
+    node.held = true;
+    node.mayBeOvertaken = role === 'leader';
+    void service.privileges.change(ROOT, change);
+    clock.runDeferred();
+    const ask = async (request: Request): Promise<string[]> => {
+      const sent = send(request, ANN);
+      clock.runDeferred();
+      node.release();
+      return (await replies(sent)).map(codeOf);
+    };
+    return ask;
+  }
+  const history = (key: string): Request => {
+    const range = { key: text(key), end: null };
+    return {
+      op: 'watch',
+      body: encodeWatch({ range, since: 1, waitMs: 1_000, previous: false, only: 'all' }),
+    };
+  };
+
+  it('shows a revoked token no history, if it leads', async () => {
+    const ask = await lagging('leader', { do: 'delete-token', id: 'ann' });
+    expect(await ask(history('a'))).toEqual(['unauthenticated']);
+  });
+
+  it.each(['leader', 'follower'] as const)(
+    'does not deny a watch that was just allowed, as a %s',
+    async (role) => {
+      const ask = await lagging(role, { do: 'set-role', name: 'r', permissions: [grant] });
+      expect(await ask(history('b'))).toEqual(['ok']);
+    },
+  );
+
+  it('carries out an HTTP write that was just allowed', async () => {
+    const ask = await lagging('leader', { do: 'set-role', name: 'r', permissions: [grant] });
+    expect(await ask({ op: 'put', key: text('b'), value: text('v') })).toEqual(['ok']);
   });
 });

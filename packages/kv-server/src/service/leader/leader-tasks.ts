@@ -1,3 +1,5 @@
+import type { Message } from '@seaworthy/core';
+
 import { encodeTime } from '../../machine/entries/housekeeping.ts';
 import { NEWEST_LEVEL } from '../../machine/entries/level.ts';
 import type { KvNode } from '../kv-node.ts';
@@ -5,6 +7,7 @@ import type { KvServiceOptions } from '../service-options.ts';
 import { FeatureLevelMonitor } from './feature-level-monitor.ts';
 import { LogTimeTicker } from './log-time-ticker.ts';
 import { LogTime } from './log-time.ts';
+import { withLogTime } from './stamp-forwarded.ts';
 
 /**
  * The tasks that a server performs only while it is the leader. It advances the log time, and replicates its settings
@@ -44,6 +47,16 @@ export class LeaderTasks {
   stamp(): number {
     return this.#logTime.stamp(this.#options.stateMachine.logTime);
   }
+
+  /**
+   * Stamps the log time on the writes that a follower forwards, just before Raft receives them. Otherwise their tokens,
+   * sessions and leases would be judged by the time of the leader's last own entry, which may be long ago.
+   */
+  readonly stampForwarded = (message: Message): Message => {
+    if (message.type !== 'propose-request' || !this.#isRunning) return message;
+    const time = this.stamp();
+    return { ...message, commands: message.commands.map((entry) => withLogTime(entry, time)) };
+  };
 
   /** Call when this node becomes leader. */
   start(node: KvNode): void {

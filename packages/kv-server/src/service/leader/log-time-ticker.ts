@@ -14,9 +14,8 @@ const LEASE_CHECK_MS = 100;
  */
 const MAX_UNWRITTEN_MS = 2_000;
 /**
- * While users exist, the time is written to the log at least this often. The lifetime of a token whose creation was
- * forwarded starts at the newest log time. This interval therefore limits how early such a token can expire, and how
- * late any token can expire.
+ * While users exist, the time is written to the log at least this often. Reads check a token against the newest
+ * log time, so this interval limits how long they accept a token that has expired.
  */
 const TOKEN_UNWRITTEN_MS = 10_000;
 /**
@@ -35,8 +34,7 @@ export interface LogTimeTickerOptions {
 }
 
 /**
- * Advances the log time when no write does so. Writes that followers forward do not advance it, because they carry no
- * time. The ticker makes sessions, leases and a large history expire on time. It also keeps the leader's time from
+ * Advances the log time when no write does so. The ticker makes sessions, leases and a large history expire on time. It also keeps the leader's time from
  * running far ahead of the log, so that little time is lost in a failover.
  */
 export class LogTimeTicker {

@@ -151,7 +151,7 @@ class QuietPhase {
     const answer = await this.#call(node, transactionOf({ grant: ttlMs }));
     const [granted] = answer?.result === undefined ? [] : decodeOutcomes(answer.result);
     if (granted?.did !== 'lease') return this.#violate(`${node.id} granted no lease`);
-    this.#demandEvents('expiry', key, leaseMs(ttlMs, node !== this.#world.leader));
+    this.#demandEvents('expiry', key, leaseMs(ttlMs));
     await this.#call(node, transactionOf({ put: key, value: key, lease: granted.lease }));
     // Wait without writing. Another write would advance the log time and so expire the lease, but this test is about
     // the leader's timer.

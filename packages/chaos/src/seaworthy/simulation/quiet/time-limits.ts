@@ -53,12 +53,9 @@ export function unwatchedMs(plan: Plan): number {
   return answerMs(plan) + plan.heartbeatMs;
 }
 
-/**
- * The time limit from the answer to a lease grant until the leader logs the expiry. A forwarded grant takes longer,
- * because its TTL starts only with the next log time.
- */
-export function leaseMs(ttlMs: number, isForwarded: boolean): number {
-  return ttlMs + LEASE_LATE_MS * (isForwarded ? 2 : 1);
+/** The time limit from the answer to a lease grant until the leader logs the expiry. */
+export function leaseMs(ttlMs: number): number {
+  return ttlMs + LEASE_LATE_MS;
 }
 
 /** The time limit from the last answer in a session until the leader logs the session's expiry. */
