@@ -23,6 +23,7 @@ const SCENES: Readonly<Record<string, () => ScriptedCluster>> = {
     cluster.propose('n1', 'a', 'b');
     return cluster;
   },
+  'leader that is the only voter': () => ledByN1({ size: 1, learners: 2 }),
   'leader of a joint configuration': () => {
     const cluster = ledByN1({ size: 5 });
     change(cluster, 'n1', '-n2', '-n3');

@@ -26,8 +26,8 @@ export const SLOW_CLIENT_BUGS: readonly PlantedBug[] = [
   }),
   bug('renewal-behind-transfers', "a lease's renewal waits behind long messages", {
     file: 'client/src/connection/hedge.ts',
-    find: 'channel.quietMs >= delayMs',
-    replace: 'true',
+    find: 'channel.quietMs < delayMs',
+    replace: 'false',
   }),
   bug(
     'session-behind-transfers',

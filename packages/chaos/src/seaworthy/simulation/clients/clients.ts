@@ -217,8 +217,9 @@ export class Clients {
     const { scheduler } = world;
     const loop = new EventLoop(scheduler);
     // Some clients stay near every node. They can ask one node before it hears from another, and so find stale reads.
+    // The probe and client 0, which reads every key at the end, must not run out of time.
     const place = new SeededRandom((world.plan.seed ^ 0x91ace) + number);
-    if (isDistant(world.plan.site) && number !== PROBE && place.chance(SHARE_IN_REGIONS))
+    if (isDistant(world.plan.site) && number !== PROBE && number !== 0 && place.chance(SHARE_IN_REGIONS))
       world.placeBeside(loop, place.pick(world.nodes.slice(0, world.plan.size)));
     const client = new LibraryClient({
       clock: new ProcessClock(new ComputerClock(scheduler, 0), loop),

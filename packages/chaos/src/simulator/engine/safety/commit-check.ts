@@ -37,8 +37,10 @@ export class CommitCheck {
     const isFirst = node.commit > this.highest;
     this.#stateMachineSafety(node, last, seen);
     if (node.role === 'leader') this.#leaderCompleteness(node, last);
-    // A follower that commits before any other node has committed early, and must follow the leader's rules.
-    const decided = staysLeader(last, node) || (isFirst && node.role !== 'leader');
+    // A follower that commits an entry of its log before any other node has committed early, and must follow the
+    // leader's rules. Its snapshot may be the first that the checks see of a restored cluster.
+    const decided =
+      staysLeader(last, node) || (isFirst && node.role !== 'leader' && node.commit >= log.first);
     if (last !== null && decided && node.commit > last.observation.commit) {
       ofOwnTerm(node, log);
       onQuorum(node, last, log, (voter) => this.#hasDurable(voter, node, seen));
