@@ -1,3 +1,4 @@
+import { isSeaworthyError } from '../errors.ts';
 import type { Cancel, ClientClock } from '../system/ports.ts';
 import type { Call } from './call.ts';
 import type { Channel } from './channel.ts';
@@ -17,11 +18,20 @@ export async function hedge(
   repeat: () => Call,
 ): Promise<unknown> {
   const delayMs = Math.min(MAX_DELAY_MS, call.timeoutMs / 4);
+  const endsAt = clock.monotonicNow() + call.timeoutMs;
   let second: Call | undefined;
   let cancel: Cancel | undefined;
   try {
     return await new Promise((resolve, reject) => {
-      call.promise.then(resolve, reject);
+      call.promise.then(resolve, (error: Error) => {
+        // Without a session, a lost connection fails the call. The repeated one may still succeed in the time left.
+        const leftMs = endsAt - clock.monotonicNow();
+        const isLost = isSeaworthyError(error) && error.code === 'outcome_unknown';
+        if (!isLost || leftMs <= 0 || second?.settled !== false) return reject(error);
+        cancel?.();
+        cancel = clock.schedule(leftMs, () => reject(error));
+        second.promise.catch(() => reject(error));
+      });
       const sendAgain = (): void => {
         second = repeat();
         second.submit();
