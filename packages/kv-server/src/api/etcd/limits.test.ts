@@ -115,7 +115,7 @@ describe('a transaction', () => {
           : { request_delete_range: { key: key(`${number}/${at}`) } },
       );
     const success = times(groups, (number) => ({ request_txn: { success: group(number) } }));
-    return txnRequest.complete({ success });
+    return txnRequest.complete({ success } as object);
   };
 
   it('that has too many operations in total is refused before its keys are compared', () => {
