@@ -43,7 +43,9 @@ export function announceEarlyCommits(state: RaftState, leadership: Leadership): 
       voter === peer ? Infinity : durableOn(state, leadership, voter),
     );
     const isWatched = leadership.ticks - progress.watchedAt < state.config.electionTicks;
-    const index = logIndex(Math.min(reached, progress.next - 1, isWatched ? Infinity : progress.awaitedThrough));
+    const index = logIndex(
+      Math.min(reached, progress.next - 1, isWatched ? Infinity : progress.awaitedThrough),
+    );
     const isNews = index > Math.max(progress.announced, progress.sentCommit);
     if (!isNews || state.log.termAt(index) !== state.term) continue;
     progress.announced = index;
@@ -53,7 +55,12 @@ export function announceEarlyCommits(state: RaftState, leadership: Leadership): 
 }
 
 /** A follower repeats this request for as long as its clients wait for every commit. */
-export function handleCommitRequest(state: RaftState, leadership: Leadership, peer: NodeId, { index }: CommitRequest): void {
+export function handleCommitRequest(
+  state: RaftState,
+  leadership: Leadership,
+  peer: NodeId,
+  { index }: CommitRequest,
+): void {
   const progress = leadership.progress.get(peer);
   if (progress !== undefined) progress.watchedAt = leadership.ticks;
   awaitCommit(state, leadership, peer, Math.min(index, state.log.last.index));
