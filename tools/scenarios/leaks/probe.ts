@@ -29,6 +29,9 @@ process.on('message', ({ probe }: { probe?: ProbeOrder }) => {
 });
 // Exit when the parent is gone, because a parent that was killed cannot stop its children.
 process.on('disconnect', () => process.exit(1));
+// V8 builds a table of a script's lines for the first stack trace through that script, which takes over a megabyte for
+// the server's bundle. The server listens for signals as it starts, so this builds the table before any measurement.
+process.on('newListener', () => void new Error('a stack trace').stack);
 
 async function measure({ snapshot }: ProbeOrder): Promise<Usage> {
   // Collect twice. V8 frees buffers on another thread, and the second collection waits for that to finish.
