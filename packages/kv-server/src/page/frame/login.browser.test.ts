@@ -21,7 +21,7 @@ describeLivePage('the end of a login', { nodes: 1 }, (live) => {
     await input('User').fill(user);
     await input('Password').fill(PASSWORD);
     await live.press('Log in');
-    await live.page.getByText(`Logged in as ${user}`).waitFor();
+    await live.page.getByRole('banner').getByText(`Logged in as ${user}`).waitFor();
   };
   /** Puts secrets into the prompt's output, a draft, the URL, the title and the browser's history. */
   const work = async (): Promise<void> => {
