@@ -127,7 +127,7 @@ export class KvService {
       },
     });
     [this.privileges, this.#guard, this.#audit] = [privileges, privileges.guard, audit];
-    const host = { node: () => this.#node, leads: () => this.#leads };
+    const host = { node: () => this.#node, leads: () => this.#leads, isAhead: () => this.isAhead };
     this.watchService = new WatchService(options, this.#guard, this.#counters, this.memoryGuard, host);
     this.#reads = new Reads(options, this.#guard, this.memoryGuard, this.#counters);
     this.#batcher = new WriteBatcher({

@@ -410,15 +410,21 @@ describe('a follower that forwards a write', () => {
 describe('a server that has not applied an acknowledged change of rights', () => {
   const grant = { key: btoa('b'), end: null, read: true, write: true };
 
-  async function lagging(role: 'leader' | 'follower', change: AccessChange) {
+  async function lagging(role: 'leader' | 'new leader' | 'follower', change: AccessChange) {
     const parts = await setUp();
     const { clock, node, service, send, replies } = parts;
     await replies(...['a', 'b'].map((key) => send({ op: 'put', key: text(key), value: text('v') }, ROOT)));
-    if (role === 'follower') node.emit({ type: 'role', role, term: term(2), leader: nodeId('n2') });
+    const follow = (): void =>
+      node.emit({ type: 'role', role: 'follower', term: term(2), leader: nodeId('n2') });
+    if (role === 'follower') follow();
     node.held = true;
     node.mayBeOvertaken = role === 'leader';
     void service.privileges.change(ROOT, change);
     clock.runDeferred();
+    if (role === 'new leader') {
+      follow();
+      node.emit({ type: 'role', role: 'leader', term: term(3), leader: node.id });
+    }
     const ask = async (request: Request): Promise<string[]> => {
       const sent = send(request, ANN);
       clock.runDeferred();
@@ -435,12 +441,12 @@ describe('a server that has not applied an acknowledged change of rights', () =>
     };
   };
 
-  it('shows a revoked token no history, if it leads', async () => {
-    const ask = await lagging('leader', { do: 'delete-token', id: 'ann' });
+  it.each(['leader', 'new leader'] as const)('shows a revoked token no history, as a %s', async (role) => {
+    const ask = await lagging(role, { do: 'delete-token', id: 'ann' });
     expect(await ask(history('a'))).toEqual(['unauthenticated']);
   });
 
-  it.each(['leader', 'follower'] as const)(
+  it.each(['leader', 'new leader', 'follower'] as const)(
     'does not deny a watch that was just allowed, as a %s',
     async (role) => {
       const ask = await lagging(role, { do: 'set-role', name: 'r', permissions: [grant] });

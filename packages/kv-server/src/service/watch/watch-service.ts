@@ -15,8 +15,9 @@ import { Watches, type OnChanges, type OpenWatch } from './watches.ts';
 
 /** What the watches need to know of the server's place in its cluster. */
 export interface WatchHost {
-  readonly node: () => Pick<KvNode, 'read' | 'mayBeOvertaken'> | null;
+  readonly node: () => Pick<KvNode, 'read'> | null;
   readonly leads: () => boolean;
+  readonly isAhead: () => boolean;
 }
 
 /** Opens the watches of callers, checks their rights before each answer, and ends them while this node is stalled. */
@@ -85,15 +86,14 @@ export class WatchService {
 
   /**
    * Calls `done` once this server knows enough of the caller's rights to answer a new watch. A denial is final, so a
-   * follower first makes sure that it has not missed a new right. A leader that a distant follower may have overtaken
-   * waits for those few entries in any case.
+   * follower first makes sure that it has not missed a new right. A leader that is new, or that a distant follower
+   * may have overtaken, waits for its few missing entries in any case.
    */
   #learnRights(caller: RequestContext['caller'], encoded: Uint8Array, done: () => void): void {
     const node = this.#host.node();
-    if (node === null || caller === 'trusted') return done();
+    if (node === null || caller === 'trusted' || this.#host.isAhead()) return done();
     const catchUp = (): void => node.read(done);
-    if (node.mayBeOvertaken === true) catchUp();
-    else if (this.#host.leads()) done();
+    if (this.#host.leads()) catchUp();
     else this.#guard.judge(caller, encoded, (denied) => (denied === null ? done() : catchUp()));
   }
 
