@@ -7,9 +7,9 @@ const MAX_DELAY_MS = 500;
 
 /**
  * A hedged request, which avoids head-of-line blocking. If `call` stays unanswered while `channel` is busy with other
- * messages, the call that `repeat` creates sends the same request on another connection. The first answer wins, so the request must be
- * idempotent. Beside a nearby follower, the request is repeated at once, because noticing that the follower hangs would
- * take longer than a short lease lasts.
+ * messages, the call that `repeat` creates sends the same request on another connection. The first answer wins, so
+ * the request must be idempotent. Beside a nearby follower, the request is repeated at once, because noticing that the
+ * follower hangs would take longer than a short lease lasts.
  */
 export async function hedge(
   clock: ClientClock,

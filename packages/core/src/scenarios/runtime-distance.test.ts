@@ -179,6 +179,12 @@ describe('a distant follower', () => {
     expect(countOf('early-commit')).toBe(0);
   });
 
+  it('answers a write and a read after two round trips each if there are five voters', async () => {
+    const [, follower] = await start({ size: 5 });
+    const durations = [await write(follower, 'x'), await durationOf(() => cluster.read(follower))];
+    expect(durations.map((ms) => Math.round(ms / ROUND_TRIP_MS))).toEqual([2, 2]);
+  });
+
   it('hears of a commit of five voters at once', async () => {
     const [leader, follower] = await start({ size: 5 });
     expect(await untilSeen(leader, follower)).toBeLessThan(1.5 * ROUND_TRIP_MS + SLACK_MS);

@@ -19,7 +19,6 @@ import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
 import { NativeApi } from '../api/native/native-api.ts';
 import { LoopDelay } from '../health/loop-delay.ts';
-import { tapTransport } from '../health/message-ring.ts';
 import { Metrics } from '../health/metrics.ts';
 import { MonitoredLogStore } from '../health/monitored-log-store.ts';
 import { NodeMonitor } from '../health/node-monitor.ts';
@@ -52,6 +51,7 @@ import { ProtectionGuard } from './protection-guard.ts';
 import { completeOptions, type CompleteOptions, type KvServerOptions } from './server-options.ts';
 import { serviceSettings } from './service-settings.ts';
 import { startConditions } from './start-conditions.ts';
+import { tapTransport } from './tap-transport.ts';
 
 /**
  * Time limits for the last phases of a stop, in milliseconds. These phases get less time if finishing the requests has

@@ -34,8 +34,8 @@ export interface LogTimeTickerOptions {
 }
 
 /**
- * Advances the log time when no write does so. The ticker makes sessions, leases and a large history expire on time. It also keeps the leader's time from
- * running far ahead of the log, so that little time is lost in a failover.
+ * Advances the log time when no write does so. The ticker makes sessions, leases and a large history expire on time. It
+ * also keeps the leader's time from running far ahead of the log, so that little time is lost in a failover.
  */
 export class LogTimeTicker {
   readonly #options: LogTimeTickerOptions;
