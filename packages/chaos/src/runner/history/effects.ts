@@ -25,6 +25,8 @@ export const EFFECTS = [
   'leaves-bare-majority',
   'slows-elections',
   'restarts-with-skew',
+  /** A paused leader resumes after it was replaced, and cannot hear from the other nodes. */
+  'wakes-stale-leader',
   /** The fault has several steps, each of which comes while the system recovers from the one before. */
   'interrupts-recovery',
   /** The steps of the fault were chosen at random, and overlap. */

@@ -43,6 +43,8 @@ export interface RunStart {
   readonly depth?: Depth;
   /** @internal Set if the run has a `depth`, but a time limit may end it before it has met its goals. */
   readonly isTimeLimited?: boolean;
+  /** @internal Set if the run leaves its lengthy goals to a thorough run. */
+  readonly isBrief?: boolean;
   readonly nodes: readonly string[];
   /** Set if the system has no way to change its members. */
   readonly hasFixedMembers?: boolean;

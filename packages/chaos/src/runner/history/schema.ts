@@ -68,6 +68,7 @@ const runStart = z.looseObject({
   electionTimeoutMs: z.coerce.number().optional(),
   depth: z.enum(['default', 'thorough']).optional(),
   isTimeLimited: z.boolean().optional(),
+  isBrief: z.boolean().optional(),
   hasFixedMembers: z.boolean().optional(),
   tolerates: index.optional(),
   demandsService: z.boolean().optional(),

@@ -253,7 +253,7 @@ describe('nemesis()', () => {
     ['power-loss', ['disk'], 'power-loss power-loss-all'],
     ['power-loss', ['power-loss-all'], ''],
     ['kill-all', undefined, 'kill-all power-loss-all'],
-    ['pause', undefined, 'pause sequence-pauses'],
+    ['pause', undefined, 'pause sequence-pauses sequence-slow-elections sequence-stale-leader'],
     ['partition-one', undefined, 'partition-one'],
   ])(
     'also excludes the faults that contain an excluded fault (except: %s, faults: %j)',

@@ -54,7 +54,8 @@ import {
   sequenceCatchUp,
   sequenceClockRestarts,
   sequenceSlowElections,
-} from './sequences/thorough-sequences.ts';
+  sequenceStaleLeader,
+} from './sequences/long-sequences.ts';
 
 interface Listing {
   readonly fault: Fault;
@@ -64,6 +65,8 @@ interface Listing {
   readonly isSingle?: boolean;
   /** Set for the harsher default faults. */
   readonly isHarsh?: boolean;
+  /** Set for the default faults that Seaworthy's own test leaves to a thorough run. */
+  readonly isLengthy?: boolean;
   /** Set for the faults that a thorough run adds. */
   readonly isOfThoroughRuns?: boolean;
   /** Set for the faults that Seaworthy's own runs add. A correct system need not promise to survive them. */
@@ -81,6 +84,7 @@ interface Listing {
 
 const powerLossMajority = powerLossOn('majority');
 const defaultLatency = latency();
+const LENGTHY = { isHarsh: true, isLengthy: true };
 
 /** The built-in faults. Plans depend on their order, so a new one goes to the end. */
 export const FAULTS: readonly Listing[] = [
@@ -107,7 +111,7 @@ export const FAULTS: readonly Listing[] = [
   { fault: powerLoss, group: 'disk' },
   { fault: powerLossAll, group: 'disk', isHarsh: true },
   { fault: diskFull, group: 'disk' },
-  { fault: diskSlow, group: 'disk', isOfThoroughRuns: true },
+  { fault: diskSlow, group: 'disk', ...LENGTHY },
   { fault: diskFreeze, group: 'disk', isOfOwnRuns: true },
   { fault: bitFlip(), group: 'disk' },
   { fault: truncate(), group: 'disk' },
@@ -137,16 +141,17 @@ export const FAULTS: readonly Listing[] = [
   { fault: dnsFailure() },
   // These are not in the group `sequence`, because that would make the tests that name the group longer and harsher.
   { fault: sequenceCatchUp, isOfThoroughRuns: true, steps: [partitionLeader] },
-  { fault: sequenceBareMajority, isOfThoroughRuns: true, steps: [partitionLeader] },
+  { fault: sequenceBareMajority, ...LENGTHY, steps: [partitionLeader] },
   {
     fault: sequenceSlowElections,
-    isOfThoroughRuns: true,
+    ...LENGTHY,
     steps: [partitionBridge, defaultLatency, diskSlow],
   },
-  { fault: sequenceClockRestarts, isOfThoroughRuns: true, steps: [clockJump] },
+  { fault: sequenceClockRestarts, ...LENGTHY, steps: [clockJump] },
   { fault: vanish, isOfThoroughRuns: true, isOfApplications: true },
   { fault: sequenceSlowClock, isOfOwnRuns: true, steps: [partitionLeader, clockDrift] },
   { fault: randomRound },
+  { fault: sequenceStaleLeader, ...LENGTHY, steps: [partitionLeader] },
 ];
 
 /** The name of the group of all faults with `isSingle`. */

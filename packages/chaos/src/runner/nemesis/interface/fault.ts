@@ -42,6 +42,11 @@ export interface ClientControl {
   holdDuring(step: () => Promise<void>): Promise<void>;
   /** The main workload runs at a multiple of its rate while `step` runs. */
   raiseRateDuring?(step: () => Promise<void>): Promise<void>;
+  /**
+   * @internal Keeps a client of `node` idle while `step` runs, with a read that `step` sends by calling `read`. That
+   * function is undefined if the node has no client, or if the workload makes no reads.
+   */
+  reserveRead?(node: string, step: (read: (() => void) | undefined) => Promise<void>): Promise<void>;
 }
 
 export interface FaultContext {

@@ -28,6 +28,11 @@ export interface Policy {
    */
   readonly hasEveryGoal: boolean;
   readonly hasEveryKind: boolean;
+  /**
+   * Whether the lengthy goals are left to a thorough run. Seaworthy's own default run spends that time on injecting
+   * every kind of fault.
+   */
+  readonly isBrief: boolean;
   /** Whether sequences are repeated, and every node is killed and isolated. */
   readonly hasRepetitions: boolean;
   /**
@@ -83,6 +88,7 @@ export function policyOf(
     choosesDuration,
     hasEveryGoal: isDefault,
     hasEveryKind: mustRecover || !isDefault,
+    isBrief: mustRecover && isDefault && !isThorough,
     hasRepetitions: !(mustRecover && schedule === 'paced'),
     hasRandomRounds: (isThorough || isDefault) && !hasInterval,
     requiredHarshFaults: !mustRecover ? 'none' : isOpenEnded ? 'all' : 'quick',

@@ -4,7 +4,7 @@ import type { Leadership } from '../../environment/system.ts';
 import { isCluster, type Application } from '../../history/application.ts';
 import type { Effect } from '../../history/effects.ts';
 import { CLOCK_JUMP_MS, STEP_BACK } from '../faults/clock/clock-fault.ts';
-import { LONG_LAG_WRITES } from '../faults/sequences/thorough-sequences.ts';
+import { LONG_LAG_WRITES } from '../faults/sequences/long-sequences.ts';
 import type { PlanContext } from '../interface/fault.ts';
 import { dependencyGoals, serviceGoals } from './application-goals.ts';
 
@@ -26,6 +26,10 @@ export interface Goal {
   readonly leastWrites?: number;
   /** Set if only a thorough run has this goal. */
   readonly isThorough?: boolean;
+  /** Set if the goal takes several seconds, so that a brief run leaves it to a thorough run. */
+  readonly isLengthy?: boolean;
+  /** Set if the goal has a sequence of its own, which then does not count as one of the quick sequences. */
+  readonly hasOwnSequence?: boolean;
   /** Set if this goal only repeats the fault of another goal, on a different node or at a later time. */
   readonly isRepetition?: boolean;
   /** Set if the links and a disk must be slow during the fault. */
@@ -65,8 +69,8 @@ const AS_LISTED: StandIns = { order: (nodes) => nodes, isolatesFirst: true };
 const SLOW_ELECTION_MS = 12_000;
 
 /**
- * The goals of a thorough run on these nodes, with the most informative goals first. Other runs omit the goals that
- * have `isThorough`.
+ * The goals of a thorough run on these nodes, with the most informative goals first. Other runs omit the goals for
+ * which {@link needsThoroughRun} is true.
  */
 export function goalsOf(
   nodes: readonly string[],
@@ -133,22 +137,29 @@ function clusterGoals(nodes: readonly string[], leadership: KnownLeadership, sta
     // This goal has `isFirst`, because the faults of the first pass never overlap others. A node that another fault has
     // cut off writes nothing, so a disk fault would have no effect on it.
     { effect: 'impairs-disk', what: 'disk fault', on: 'any node', isFirst: true },
-    ...thoroughGoals(nodes),
+    ...lengthyGoals(nodes),
   ];
 }
 
-function thoroughGoals(nodes: readonly string[]): Goal[] {
-  const goal = { on: 'any node', isThorough: true } as const;
+function lengthyGoals(nodes: readonly string[]): Goal[] {
+  const goal = { on: 'any node', isLengthy: true } as const;
+  const sequence = { ...goal, hasOwnSequence: true };
+  const longLag = { leastWrites: LONG_LAG_WRITES, isThorough: true };
   const ofMajority: Goal[] = [
-    { ...goal, effect: 'causes-lag', what: 'crash after a long lag', leastWrites: LONG_LAG_WRITES },
-    { ...goal, effect: 'leaves-bare-majority', what: 'election by a bare majority' },
-    { ...goal, effect: 'slows-elections', what: 'slow election' },
+    { ...sequence, effect: 'wakes-stale-leader', what: 'pause of an isolated leader' },
+    { ...sequence, effect: 'causes-lag', what: 'crash after a long lag', ...longLag },
+    { ...sequence, effect: 'leaves-bare-majority', what: 'election by a bare majority' },
+    { ...sequence, effect: 'slows-elections', what: 'slow election' },
     { ...goal, effect: 'changes-members', what: 'slow change of members', isSlowedDown: true },
   ];
   return [
     ...(nodes.length >= 3 ? ofMajority : []),
-    { ...goal, effect: 'restarts-with-skew', what: 'restart with a wrong clock' },
+    { ...sequence, effect: 'restarts-with-skew', what: 'restart with a wrong clock' },
   ];
+}
+
+export function needsThoroughRun({ isThorough = false, isLengthy = false }: Goal, isBrief = false): boolean {
+  return isThorough || (isBrief && isLengthy);
 }
 
 export function victimOf({ on, among, stage }: Goal): string {

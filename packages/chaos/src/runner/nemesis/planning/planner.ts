@@ -46,6 +46,7 @@
 // | endsAtLimit           | false       | false (1)    | false                 |
 // | hasEveryGoal          | true        | true         | true (2)              |
 // | hasEveryKind          | false       | false        | false                 |
+// | isBrief               | false       | false        | false                 |
 // | hasRepetitions        | true        | true         | true                  |
 // | hasRandomRounds       | true (3)    | true         | true                  |
 // | requiredHarshFaults   | none        | none         | none                  |
@@ -67,7 +68,7 @@ import { isSequence, type Fault, type Target } from '../interface/fault.ts';
 import type { Policy } from '../interface/policy.ts';
 import { shuffle } from '../interface/shuffle.ts';
 import { fillers, type Rounds } from './fillers.ts';
-import { goalsOf, nameOfGoal, type Goal, type KnownLeadership } from './goals.ts';
+import { goalsOf, nameOfGoal, needsThoroughRun, type Goal, type KnownLeadership } from './goals.ts';
 import { INTERVAL_MS, SHORTEST_MS, slotsOf } from './lengths.ts';
 import { mayOverlap } from './occupancy.ts';
 import { LEAD_MS, TAIL_MS, type TimetableOptions } from './timetable.ts';
@@ -205,10 +206,15 @@ function rankByPriority(
     isolatesFirst: !listsFaults,
   }).filter(
     (goal) =>
-      (policy.depth === 'thorough' || goal.isThorough !== true) &&
+      (policy.depth === 'thorough' || !needsThoroughRun(goal, policy.isBrief)) &&
       (policy.hasRepetitions || goal.isRepetition !== true),
   );
-  const ofGoals = goals.flatMap((goal) => chooseForGoal(goal, faults, random));
+  // A sequence with a goal of its own stays out of the first pass, where it would delay the faults on all nodes.
+  const hasOwnGoal = (fault: Fault): boolean =>
+    isSequence(fault) &&
+    goals.some(({ effect, hasOwnSequence }) => hasOwnSequence === true && fault.effects?.includes(effect));
+  const common = faults.filter((fault) => !hasOwnGoal(fault));
+  const ofGoals = goals.flatMap((goal) => chooseForGoal(goal, goal.hasOwnSequence ? faults : common, random));
   const others = shuffle(
     faults.filter((fault) => !ofGoals.some((entry) => entry.fault === fault)),
     random,
@@ -229,7 +235,8 @@ function chooseForGoal(goal: Goal, faults: readonly Fault[], random: Random): Un
   const single = able.filter((fault) => !isSequence(fault));
   if (on === 'any node') {
     // Sequences have little in common, so one cannot replace another, and the goal gets all of them.
-    const kinds = effect === 'interrupts-recovery' ? able : shuffle(single, random).slice(0, 1);
+    const isOfSequences = effect === 'interrupts-recovery' || goal.hasOwnSequence === true;
+    const kinds = isOfSequences ? able : shuffle(single, random).slice(0, 1);
     return kinds.map((fault) => ({
       ...asUnscheduled(fault),
       isFirst,

@@ -43,9 +43,13 @@ export function selectFaults(
   const isAllowed = (fault: Fault): boolean => !excepted.some((one) => one === fault || isPartOf(one, fault));
   const allowsRounds = !excepted.some(isSequence) && !isSwitchedOff(randomRound.name);
   if (given === undefined) {
+    // The lengthy sequences are not in the group `sequence`, but a test that excludes the group wants none of them.
+    const leavesOutLengthy = (fault: Fault): boolean =>
+      (mustRecover && !isThorough) || (isSequence(fault) && except.includes('sequence'));
     const listed = FAULTS.filter(
-      ({ fault, isSingle, isHarsh, isOfThoroughRuns = false, isOfOwnRuns = false }) =>
+      ({ fault, isSingle, isHarsh, isLengthy = false, isOfThoroughRuns = false, isOfOwnRuns = false }) =>
         isAllowed(fault) &&
+        !(isLengthy && leavesOutLengthy(fault)) &&
         !isSwitchedOff(fault.name) &&
         (isSingle ?? isHarsh ?? ((isThorough && isOfThoroughRuns) || (mustRecover && isOfOwnRuns))),
     );

@@ -1,8 +1,6 @@
 // The plan of a thorough run: one pass over all goals, paced like a default run, and then fillers until its time is over.
 // The fillers are random rounds, alternating with the faults that `rounds-of-run.ts` chooses to repeat.
 import type { Random } from '../../../util/random.ts';
-import { diskSlow } from '../faults/disk/disk-slow.ts';
-import { latency } from '../faults/network/latency.ts';
 import type { Fault } from '../interface/fault.ts';
 import { fillers } from './fillers.ts';
 import { leastMsOf } from './lengths.ts';
@@ -13,11 +11,6 @@ import type { Window } from './windows.ts';
 /** The length of a thorough run without a time limit. */
 export const THOROUGH_MS = 900_000;
 
-const SLOWING: Window = [
-  { fault: latency({ on: 'all' }) },
-  { fault: diskSlow, target: { prefer: 'leader', draw: 0 } },
-];
-
 /** The time after which a thorough run begins no further filler. */
 export function thoroughDuration({ policy, durationMs }: PlannerOptions): number {
   return policy.choosesDuration ? THOROUGH_MS : durationMs;
@@ -26,7 +19,7 @@ export function thoroughDuration({ policy, durationMs }: PlannerOptions): number
 export function thoroughWindows(faults: readonly Fault[], options: PlannerOptions, random: Random): Window[] {
   const everyKind = options.application === undefined || options.listsFaults === true;
   const pass = windowsOf(chooseForOpenRun(faults, options, everyKind, random), faults, options, random);
-  const windows = pass.map((together) => slowedDown(together, faults));
+  const windows = [...pass];
   // The plan uses the shortest possible times, so it has enough fillers even for the quickest system. The player drops
   // the fillers that would come too late.
   let leftMs = thoroughDuration(options) - leastMsOf(windows, options);
@@ -39,15 +32,4 @@ export function thoroughWindows(faults: readonly Fault[], options: PlannerOption
     leftMs -= leastMsOf([[filler]], options);
   }
   return windows;
-}
-
-/**
- * Adds slow links and a slow disk on the leader to a membership change. The change aims at a follower, because the node
- * with the slow disk must stay a member.
- */
-function slowedDown(together: Window, faults: readonly Fault[]): Window {
-  const [entry] = together;
-  if (entry?.isSlowedDown !== true || together.length > 1) return together;
-  const slowing = SLOWING.filter(({ fault }) => faults.some(({ name }) => name === fault.name));
-  return [...slowing, { ...entry, target: { prefer: 'follower', draw: 0 } }];
 }

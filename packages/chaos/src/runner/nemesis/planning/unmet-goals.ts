@@ -2,12 +2,12 @@ import { reachesMajority, type Effect } from '../../history/effects.ts';
 import { hasEffect } from '../../history/fault-record.ts';
 import type { FaultWindow as Window } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
-import { goalsOf, nameOfGoal, victimOf, type Goal } from './goals.ts';
+import { goalsOf, nameOfGoal, needsThoroughRun, victimOf, type Goal } from './goals.ts';
 
 /** The goals that no fault has met so far, without the goals that cannot apply to a system of this shape. */
 export function findUnmetGoals(view: RunView, installed: readonly Window[] = view.faults.installed): Goal[] {
   return findAllUnmet(view, installed).filter(
-    ({ isThorough }) => isThorough !== true || view.run?.depth === 'thorough',
+    (goal) => !needsThoroughRun(goal, view.run?.isBrief) || view.run?.depth === 'thorough',
   );
 }
 
@@ -102,7 +102,7 @@ export function describeUnmet(view: RunView): string[] {
     else if (!untried.has(effect)) untried.set(effect, what);
   }
   const further = view.run?.depth === 'default' ? findAllUnmet(view, installed) : [];
-  const ofThorough = further.filter(({ isThorough }) => isThorough);
+  const ofThorough = further.filter((goal) => needsThoroughRun(goal, view.run?.isBrief));
   const thorough = new Set(ofThorough.filter((goal) => isPlannable(view, goal)).map(({ what }) => what));
   const refused = ofThorough.map(({ what }) => what).filter((what) => !thorough.has(what));
   const notTried = new Set([...untried.values(), ...refused]);

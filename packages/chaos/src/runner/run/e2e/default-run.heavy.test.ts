@@ -25,10 +25,10 @@ it('a default run meets its goals, and says what the system survived', async () 
   expect(results).toMatchObject({ reasons: [], remarks: [], assumptions: [], faults: { skipped: 0 } });
   expect(results.exposure?.notExercised).toEqual([
     'not tried: power loss, slow or lossy link, disk fault',
-    'only with --thorough: crash after a long lag, election by a bare majority, slow election, restart with a wrong clock',
+    'only with --thorough: crash after a long lag',
   ]);
   expect(results.survival?.slice(-2)).toMatchObject([
-    { name: 'quick sequences', faults: 11, data: 'safe' },
+    { name: 'quick sequences', faults: 15, data: 'safe' },
     { name: 'kills of a majority', faults: 2, data: 'safe' },
   ]);
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
-import { nemesis } from '../../nemesis/make-nemesis.ts';
+import { makeNemesis, nemesis } from '../../nemesis/make-nemesis.ts';
 import { describeExposure } from '../../verdict/rules/exposure.ts';
 import { faultOf, recordedView } from '../../view/view-of.test.support.ts';
 import type { Experiment } from '../setup/experiment.ts';
@@ -13,7 +13,7 @@ useVirtualTime();
 const withoutClocks = (cluster: Cluster): unknown => cluster.unavailable.add('clock-wall');
 
 it.each<[string, string, Partial<Experiment>, ((cluster: Cluster) => unknown)?]>([
-  ['only with --thorough', 'nothing rules it out', {}],
+  ['only with --thorough', 'the run is brief', { nemesis: makeNemesis({}, { mustRecover: true }) }],
   ['not tried', 'the machine cannot move clocks', {}, withoutClocks],
   ['not tried', 'a majority must keep running', { waive: ['durability'] }],
   ['not tried', 'the test excepts clock faults', { nemesis: nemesis({ except: ['clock'] }) }],

@@ -21,6 +21,7 @@
 // - `fault-follower.ts` tells the generators about faults and leaders. `standby.ts` holds back the last idle process of
 //   a node that has stopped answering. The other processes may be blocked on the old leader, but this one can test the
 //   first moments of the new leader.
+// - `read-reserve.ts` keeps one process idle with a read, which a fault sends at the moment of its choice.
 // - `stall-monitor.ts` detects that the runner's event loop was blocked, and offers a clock that leaves out the blocked
 //   time, so that deadlines do not expire because of it.
 // - `accepted-work.ts` waits between faults until jobs are done, which exposes a stuck worker. `watch-work.ts` sets
@@ -61,6 +62,7 @@ import { FinalAnswers } from './final-answers.ts';
 import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
 import type { Rechecks } from './rechecks.ts';
+import { ReadReserve } from './read-reserve.ts';
 import type { StallMonitor } from './stall-monitor.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
@@ -148,6 +150,7 @@ export class WorkloadRunner implements ClientControl {
   readonly #readyTimeoutMs: number;
   readonly #standby: Standby | undefined;
   readonly #follower: FaultFollower;
+  readonly #reserve: ReadReserve;
   #held: Promise<unknown> | undefined;
   /** The operations of the main phase that are under way. */
   readonly #performing = new Set<Promise<unknown>>();
@@ -192,6 +195,11 @@ export class WorkloadRunner implements ClientControl {
       workloadOf: (process) => this.#groupOf(process).workload,
       readyTimeoutMs,
       onMisuse,
+    });
+    this.#reserve = new ReadReserve({
+      ...this.#main,
+      nodeOf: (process) => this.#clients.nodeOf(process),
+      onlyReads: (operation) => this.#onlyReads(operation),
     });
     this.#follower = new FaultFollower(this.#standby, (faults) => {
       for (const { running } of this.#groups) running.observeFaults(faults);
@@ -248,7 +256,9 @@ export class WorkloadRunner implements ClientControl {
   async mainPhase(signals: MainPhaseSignals): Promise<void> {
     setMaxListeners(0, signals.stopGenerating, signals.abortPending);
     const burstsFrom = isSwitchedOff('bursts') ? undefined : performance.now();
+    this.#reserve.open((process, operation) => this.#perform(process, operation, {}, signals.abortPending));
     await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals, burstsFrom)));
+    await this.#reserve.close();
     if (!signals.abortPending.aborted) this.#expectValues();
   }
 
@@ -350,6 +360,10 @@ export class WorkloadRunner implements ClientControl {
     return await running;
   }
 
+  reserveRead(node: string, step: (read: (() => void) | undefined) => Promise<void>): Promise<void> {
+    return this.#reserve.during(node, step);
+  }
+
   async raiseRateDuring(step: () => Promise<void>): Promise<void> {
     this.#rateFactor = RAISED_RATE;
     await step().finally(() => (this.#rateFactor = 1));
@@ -449,8 +463,8 @@ export class WorkloadRunner implements ClientControl {
         : pauseFor(pauseMs, stopGenerating));
       if (this.#follower.faults.begun > this.#follower.faults.ended)
         await this.#standBy(process, stopGenerating);
-      while (this.#held !== undefined && !stopGenerating.aborted)
-        await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
+      for (let held; (held = this.#held ?? this.#reserve.holdOf(process)) && !stopGenerating.aborted;)
+        await unlessAborted(held, stopGenerating).catch(() => undefined);
       if (stopGenerating.aborted) return;
       const recheck = rechecks?.next(process, this.#follower.faults);
       const next = recheck ?? running.next(process);
@@ -461,7 +475,7 @@ export class WorkloadRunner implements ClientControl {
       if (isWait(next)) continue;
       const performing = this.#perform(process, next, recheck ? { comparison: 'recheck' } : {}, abortPending);
       this.#performing.add(performing);
-      const completed = await performing;
+      const completed = await this.#reserve.follow(process, next, performing);
       rechecks?.observe(completed);
       this.#performing.delete(performing);
     }

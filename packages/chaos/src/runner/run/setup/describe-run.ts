@@ -13,7 +13,7 @@ export function describeRun(
   environment: Environment,
   workload: Workload,
   recoveryMs: number,
-  { depth, choosesDuration }: Policy,
+  { depth, choosesDuration, isBrief }: Policy,
 ): RunStart {
   const { nodes, waive = [], tolerates, availability, stricterThan } = experiment;
   const spared = environment.nodes.filter(({ suffersFaults }) => suffersFaults === false);
@@ -31,6 +31,7 @@ export function describeRun(
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
     ...definedOf({ tolerates, availability, stricterThan, depth }),
     ...(depth !== undefined && !choosesDuration && { isTimeLimited: true }),
+    ...(isBrief && { isBrief }),
     demandsService: true,
     leadership: environment.system.leadership ?? 'elected',
     electionTimeoutMs: environment.system.electionTimeoutMs,

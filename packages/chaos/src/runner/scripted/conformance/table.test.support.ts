@@ -151,6 +151,7 @@ export const ROWS: Readonly<Record<string, Row>> = {
   'sequence-catch-up': { felt: [feel.cuts(4), feel.restarts('some')] },
   'sequence-bare-majority': { felt: [feel.silence(1), feel.restarts('some')] },
   'sequence-slow-elections': { felt: [feel.silence(1), feel.restarts(0)] },
+  'sequence-stale-leader': { felt: [feel.silence(1), feel.restarts(0)] },
   'sequence-clock-restarts': { ...CLOCK, felt: [feel.skew('wallMs', -119_000), feel.restarts('some')] },
   'random-round': {
     ...NODE,

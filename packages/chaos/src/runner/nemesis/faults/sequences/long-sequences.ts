@@ -1,4 +1,4 @@
-// The sequences that take too long for a default run.
+// The sequences that have goals of their own. They take longer than the quick ones, and so come after the first pass.
 import { ChaosError } from '../../../../errors.ts';
 import { settleAll } from '../../../environment/controls/network/settle-all.ts';
 import type { Fault } from '../../interface/fault.ts';
@@ -94,6 +94,46 @@ async function awaitLag(steps: SequenceSteps, node: string, writes: number): Pro
   steps.measured['missedWrites'] = Math.max(missed, steps.measured['missedWrites'] ?? 0);
   steps.note(`${node} has missed ${missed} writes`);
 }
+
+/** How long a read gets to reach the socket of a paused node, and then to be answered. */
+const WAKING_MS = { delivery: 100, answer: 500 };
+
+/**
+ * A replaced leader resumes with a read waiting in its socket. It is also cut off, so no message can tell it about its
+ * successor, and it may handle the read before its overdue timers. The read is sent only after the successor has
+ * acknowledged a write, because until then the old value would be a correct answer.
+ */
+export const sequenceStaleLeader: Fault = sequenceFault({
+  name: 'sequence-stale-leader',
+  description: 'the leader paused and cut off, and asked to read as it resumes',
+  leastRounds: 3,
+  extraMs: 0,
+  effects: ['wakes-stale-leader', 'cuts-links', 'pauses'],
+  reach: 'minority',
+  minNodes: 3,
+  unsupported: (environment) => lacking(environment, 'partition', 'pause'),
+  async play(steps, rounds) {
+    const clients = steps.context.run?.clients;
+    const depose = async (read: (() => void) | undefined): Promise<void> => {
+      const { leader } = steps;
+      await steps.isolate([leader]);
+      await steps.pause(leader, async () => {
+        await steps.awaitLeader([leader]);
+        await steps.awaitWrite();
+        read?.();
+        steps.note(read === undefined ? `no client has a read for ${leader}` : `a read sent to ${leader}`);
+        await steps.wait(WAKING_MS.delivery);
+      });
+      await steps.wait(WAKING_MS.answer);
+    };
+    for (const _ of rounds) {
+      await (clients?.reserveRead?.(steps.leader, depose) ?? depose(undefined));
+      await steps.recover();
+      await steps.wait(WORK_MS);
+      await steps.awaitLeader();
+    }
+  },
+});
 
 /**
  * Each election needs the vote of every running node. In every second round, one of these nodes has just been
