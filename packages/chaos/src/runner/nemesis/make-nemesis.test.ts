@@ -110,10 +110,10 @@ describe('nemesis()', () => {
   it('plans the default faults from mild to harsh, and then repeats the most effective ones', async () => {
     const { faults, timeLimitSeconds } = await planOf({}, threeNodes('elected'), 30, 1, OPEN);
     expect(faults.map(({ action }) => action.kind).join(' ')).toMatch(
-      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority$/,
+      /^((?!sequence|kill-)\S+ )+(sequence-\w+ ){6}kill-all partition-one (sequence-\w+ ){3}.* kill-majority( sequence-\S+)*$/,
     );
     expect(faults.find(({ action }) => action.kind === 'kill-all')?.stopMs).toBeLessThan(40_000);
-    expect(timeLimitSeconds).toBeLessThan(100);
+    expect(timeLimitSeconds).toBeLessThan(135);
   });
 
   it.each<[string, NemesisOptions, Partial<RunParameters>]>([

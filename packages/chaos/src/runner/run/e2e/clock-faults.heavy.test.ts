@@ -77,6 +77,12 @@ describe.each([
   });
 });
 
+it.each([1, 2, 3])('the short step back lands on times that the node has used (seed %i)', async (seed) => {
+  const { windows } = (await run({}, { seed })).results.faults;
+  const at = windows.findIndex(({ description }) => description.includes('set 2.0 s back'));
+  expect((windows[at]?.from ?? 0) - (windows[at - 1]?.to ?? -Infinity)).toBeGreaterThan(1.99e9);
+});
+
 describe("a clock fault that may have missed the program's clock", () => {
   it('is listed as untested, and not as survived', async () => {
     const { results, history } = await run({ partialClocks: PARTIAL });

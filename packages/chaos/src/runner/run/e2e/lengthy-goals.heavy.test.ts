@@ -35,45 +35,62 @@ it('a brief run leaves the longer sequences to a thorough run, and says so', asy
   expect(results.exposure?.notExercised.at(-1)).toMatch(/^only with --thorough: .*bare majority/);
 });
 
-describe.each(['register', 'counter', 'list-append'])('a default run of the workload %s', (workload) => {
-  /** A node that resumes while it is cut off answers the waiting reads from the data that it had at its pause. */
-  async function verdictOf(trustsLease: boolean): Promise<string> {
-    const [store, frozen] = [new MemoryStore(workload), new Map<string, MemoryStore>()];
-    let cluster: Cluster;
-    const isCutOff = (node: string): boolean =>
-      cluster.links.filter(({ from }) => from === node).length === 2;
-    const setUp = (made: Cluster): void => {
-      const pause = (cluster = made).pause.bind(made);
-      made.pause = (node) => {
-        const { lists, cells } = store;
-        frozen.set(node, Object.assign(new MemoryStore(workload), structuredClone({ lists, cells })));
-        return pause(node);
+describe.each(['register', 'counter', 'list-append'] as const)(
+  'a default run of the workload %s',
+  (workload) => {
+    /** A node that resumes while it is cut off answers the waiting reads from the data that it had at its pause. */
+    async function verdictOf(trustsLease: boolean): Promise<string> {
+      const [store, frozen] = [new MemoryStore(workload), new Map<string, MemoryStore>()];
+      let cluster: Cluster;
+      const isCutOff = (node: string): boolean =>
+        cluster.links.filter(({ from }) => from === node).length === 2;
+      const setUp = (made: Cluster): void => {
+        const pause = (cluster = made).pause.bind(made);
+        made.pause = (node) => {
+          const { lists, cells } = store;
+          frozen.set(node, Object.assign(new MemoryStore(workload), structuredClone({ lists, cells })));
+          return pause(node);
+        };
       };
-    };
-    const client: Client = ({ id }) => ({
-      async invoke(operation, signal) {
-        const hasWaited = cluster.paused.has(id);
-        while (cluster.paused.has(id) && !signal.aborted) await pauseFor(20, signal);
-        signal.throwIfAborted();
-        const { f, value } = operation;
-        const isRead = f === 'read' || (f === 'txn' && (value as string[][]).every(([step]) => step === 'r'));
-        if (trustsLease && hasWaited && isRead && isCutOff(id))
-          return (frozen.get(id) as MemoryStore).apply(operation);
-        return cluster.down.has(id) || isCutOff(id) ? { type: 'fail' } : store.apply(operation);
-      },
+      const client: Client = ({ id }) => ({
+        async invoke(operation, signal) {
+          const hasWaited = cluster.paused.has(id);
+          while (cluster.paused.has(id) && !signal.aborted) await pauseFor(20, signal);
+          signal.throwIfAborted();
+          const { f, value } = operation;
+          const isRead =
+            f === 'read' || (f === 'txn' && (value as string[][]).every(([step]) => step === 'r'));
+          if (trustsLease && hasWaited && isRead && isCutOff(id))
+            return (frozen.get(id) as MemoryStore).apply(operation);
+          return cluster.down.has(id) || isCutOff(id) ? { type: 'fail' } : store.apply(operation);
+        },
+      });
+      const { results } = await run({ setUp }, { workload, client, concurrency: 3 });
+      expect(results.faults.windows.find(({ kind }) => kind === 'sequence-stale-leader')?.evidence).toMatch(
+        /n1 paused; at \S+ m?s a read sent to n1; at \S+ m?s n1 resumed/,
+      );
+      return results.verdict;
+    }
+
+    it('passes a leader that confirms its role before a read', async () => {
+      expect(await verdictOf(false)).toBe('valid');
     });
-    const { results } = await run({ setUp }, { workload, client, concurrency: 3 });
-    expect(results.faults.windows.find(({ kind }) => kind === 'sequence-stale-leader')?.evidence).toMatch(
-      /n1 paused; at \S+ m?s a read sent to n1; at \S+ m?s n1 resumed/,
-    );
-    return results.verdict;
-  }
 
-  it('passes a leader that confirms its role before a read', async () => {
-    expect(await verdictOf(false)).toBe('valid');
-  });
+    // The other workloads allow stale reads by default.
+    if (workload === 'register')
+      it('finds a leader that answers a read as it resumes', async () => {
+        expect(await verdictOf(true)).toBe('invalid');
+      });
+  },
+);
 
-  it.runIf(workload === 'register')('finds a leader that answers a read as it resumes', async () => {
-    expect(await verdictOf(true)).toBe('invalid');
-  });
+it('a default run finds a node that discards its data when it starts with a wrong clock', async () => {
+  const setUp = (cluster: Cluster): void => {
+    const restart = cluster.restart.bind(cluster);
+    cluster.restart = (node) => {
+      if (cluster.down.has(node) && cluster.skewed.has(node)) cluster.store.forget();
+      return restart(node);
+    };
+  };
+  expect((await run({ setUp })).results.verdict).toBe('invalid');
 });
