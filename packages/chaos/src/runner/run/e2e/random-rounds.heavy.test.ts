@@ -275,7 +275,8 @@ it('a thorough run ends after fifteen minutes even if restarts are slow', async 
   const stored = JSON.parse(readFileSync(folder.file('plan'), 'utf8')) as FaultPlan;
   const played = results.faults.windows.map(({ id }) => id).filter((id) => !id.includes('.'));
   expect(results).toMatchObject({ verdict: 'valid', faults: { skipped: 0 } });
-  expect(Math.abs((performance.now() - begin) / 60_000 - 15)).toBeLessThan(2);
+  // At this rate the long lag is never achieved, so the run ends with two more attempts of a minute each.
+  expect(Math.abs((performance.now() - begin) / 60_000 - 15)).toBeLessThan(2.5);
   expect(stored.faults.map(({ id }) => id)).toEqual(played);
   expect(stored.faults.filter(({ action }) => action.kind === 'random-round').length).toBeGreaterThan(5);
 });

@@ -6,23 +6,23 @@ import type { Json, Operation } from '../../history/operation.ts';
 import { hasOwnGenerator } from '../../workloads/built-in.ts';
 import type { RunningWorkload } from '../../workloads/running-workload.ts';
 import type { ClientActivity, Workload } from '../../workloads/workload.ts';
+import type { ConnectionPool } from './connection-pool.ts';
 
 /** How many operations are drawn in search of a read. */
 const MOST_DRAWS = 30;
 
 type Perform = (process: number, operation: Operation) => Promise<CompletedOperation>;
 
-interface ReserveParts {
+interface ReserveGroup {
   readonly workload: ClientActivity;
   readonly running: RunningWorkload;
   readonly processes: readonly number[];
-  /** Undefined if the client chooses its nodes itself. */
-  readonly nodeOf: (process: number) => string | undefined;
-  readonly onlyReads: (operation: Operation) => boolean;
 }
 
 export class ReadReserve {
-  readonly #parts: ReserveParts;
+  readonly #group: ReserveGroup;
+  readonly #pool: ConnectionPool;
+  readonly #onlyReads: (operation: Operation) => boolean;
   readonly #pending = new Map<number, Promise<unknown>>();
   readonly #holds = new Map<number, Promise<unknown>>();
   /** Set during the main phase. */
@@ -30,8 +30,10 @@ export class ReadReserve {
   #hasReads = false;
   #lastWrite: Operation | undefined;
 
-  constructor(parts: ReserveParts) {
-    this.#parts = parts;
+  constructor(group: ReserveGroup, pool: ConnectionPool, onlyReads: (operation: Operation) => boolean) {
+    this.#group = group;
+    this.#pool = pool;
+    this.#onlyReads = onlyReads;
   }
 
   open(perform: Perform): void {
@@ -55,18 +57,20 @@ export class ReadReserve {
     operation: Operation,
     performing: Promise<CompletedOperation>,
   ): Promise<CompletedOperation> {
-    if (!this.#parts.processes.includes(process)) return await performing;
+    if (!this.#group.processes.includes(process)) return await performing;
     this.#pending.set(process, performing);
     const completed = await performing.finally(() => this.#pending.delete(process));
-    if (this.#parts.onlyReads(operation)) this.#hasReads = true;
+    if (this.#onlyReads(operation)) this.#hasReads = true;
     else if (completed.type === 'ok' && completed.result !== false) this.#lastWrite = operation;
     return completed;
   }
 
   async during(node: string, step: (read: (() => void) | undefined) => Promise<void>): Promise<void> {
-    const { processes, nodeOf } = this.#parts;
+    const { processes } = this.#group;
     // A client that chooses its nodes itself follows the leader, so any of its processes will do.
-    const able = processes.filter((one) => (nodeOf(one) ?? node) === node && !this.#holds.has(one));
+    const able = processes.filter(
+      (one) => (this.#pool.nodeOf(one) ?? node) === node && !this.#holds.has(one),
+    );
     const process = able.find((one) => !this.#pending.has(one)) ?? able[0];
     if (process === undefined || !this.#hasReads) return await step(undefined);
     const hold = Promise.withResolvers<void>();
@@ -88,14 +92,14 @@ export class ReadReserve {
 
   /** The writes that come first are performed too, because the generator relies on every operation that it returns. */
   async #drawRead(process: number): Promise<Operation | undefined> {
-    const { running, onlyReads } = this.#parts;
+    const { running } = this.#group;
     await Promise.allSettled([this.#pending.get(process)]);
     // Let the loop of the process finish with its last operation.
     await new Promise(setImmediate);
     for (let draw = 0; draw < MOST_DRAWS && this.#perform !== undefined; draw++) {
       const next = running.next(process);
       if (next === null || isWait(next)) return undefined;
-      if (onlyReads(next)) return next;
+      if (this.#onlyReads(next)) return next;
       if ((await this.#send(process, next))?.type !== 'ok') return undefined;
     }
     return undefined;
@@ -110,7 +114,7 @@ export class ReadReserve {
    * test's own generator stay as they are, since only that test knows which reads are allowed.
    */
   #aim(read: Operation): Operation {
-    const [write, { workload }] = [this.#lastWrite, this.#parts];
+    const [write, { workload }] = [this.#lastWrite, this.#group];
     if (write === undefined || !('checker' in workload) || hasOwnGenerator(workload as Workload)) return read;
     if (read.f === 'txn' && write.f === 'txn') {
       const keys = (write.value as [string, Json][]).flatMap(([f, key]) => (f === 'r' ? [] : [key]));

@@ -29,6 +29,7 @@
 // - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
 //   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
 // - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
+//   `add-readers.ts` provides its processes.
 // - `settle.ts` waits for the system to settle, and performs the final operations. `final-rounds.ts` repeats a list of
 //   them, and asks a test's own checker about each new answer through `checker-answer.ts`. `repeat-answers.ts` repeats
 //   the last reads of a generator. `patience.ts` is a deadline that is extended as long as the system makes progress.
@@ -55,6 +56,7 @@ import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import { RunningWorkload } from '../../workloads/running-workload.ts';
 import { Stagger } from '../../workloads/stagger.ts';
 import type { ClientActivity } from '../../workloads/workload.ts';
+import { addReaders } from './add-readers.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { FaultFollower } from './fault-follower.ts';
@@ -126,8 +128,6 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 const DRAIN_MS = 25_000;
 /** The final operations may take twice as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
-/** The number of processes that compare the final reads on each node. */
-const READERS_PER_NODE = 4;
 /** The longest that a failover takes, in election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
 /**
@@ -196,11 +196,7 @@ export class WorkloadRunner implements ClientControl {
       readyTimeoutMs,
       onMisuse,
     });
-    this.#reserve = new ReadReserve({
-      ...this.#main,
-      nodeOf: (process) => this.#clients.nodeOf(process),
-      onlyReads: (operation) => this.#onlyReads(operation),
-    });
+    this.#reserve = new ReadReserve(this.#main, this.#clients, (operation) => this.#onlyReads(operation));
     this.#follower = new FaultFollower(this.#standby, (faults) => {
       for (const { running } of this.#groups) running.observeFaults(faults);
     });
@@ -413,20 +409,10 @@ export class WorkloadRunner implements ClientControl {
     return reads.includes(operation.f) || isReadOnlyTransaction(operation);
   }
 
-  /**
-   * Adds reader processes for each node. Their numbers map to nodes in the same way as those of the other processes.
-   * They connect on first use.
-   */
   #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): NodeComparer {
-    const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
-    const readersOf = (at: number): number[] =>
-      Array.from({ length: READERS_PER_NODE }, (_, lane) => first + lane * nodes.length + at);
-    for (const at of nodes.keys())
-      for (const process of readersOf(at))
-        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
     return new NodeComparer({
-      processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
+      processes: addReaders(this.#clients, this.#processes.length, nodes),
       required,
       convergenceMs,
       nowMs: this.nowMs,
