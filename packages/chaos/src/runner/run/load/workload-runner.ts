@@ -21,6 +21,7 @@
 // - `fault-follower.ts` tells the generators about faults and leaders. `standby.ts` holds back the last idle process of
 //   a node that has stopped answering. The other processes may be blocked on the old leader, but this one can test the
 //   first moments of the new leader.
+// - `read-reserve.ts` keeps one process idle with a read, which a fault sends at the moment of its choice.
 // - `stall-monitor.ts` detects that the runner's event loop was blocked, and offers a clock that leaves out the blocked
 //   time, so that deadlines do not expire because of it.
 // - `accepted-work.ts` waits between faults until jobs are done, which exposes a stuck worker. `watch-work.ts` sets
@@ -28,6 +29,7 @@
 // - `rechecks.ts` reads keys again between faults, to find out which fault lost a write. `missing-writes.ts` tracks
 //   what those reads lack, and `missing-data-hold.ts` delays the next fault while a write is missing.
 // - `node-comparer.ts` repeats each final read on every node until their answers agree or the time is up.
+//   `add-readers.ts` provides its processes.
 // - `settle.ts` waits for the system to settle, and performs the final operations. `final-rounds.ts` repeats a list of
 //   them, and asks a test's own checker about each new answer through `checker-answer.ts`. `repeat-answers.ts` repeats
 //   the last reads of a generator. `patience.ts` is a deadline that is extended as long as the system makes progress.
@@ -54,6 +56,7 @@ import { CONVERGENCE_MS } from '../../workloads/options.ts';
 import { RunningWorkload } from '../../workloads/running-workload.ts';
 import { Stagger } from '../../workloads/stagger.ts';
 import type { ClientActivity } from '../../workloads/workload.ts';
+import { addReaders } from './add-readers.ts';
 import { CompletionValidator } from './completion-validator.ts';
 import { ConnectionPool, RETRY_MS } from './connection-pool.ts';
 import { FaultFollower } from './fault-follower.ts';
@@ -61,6 +64,7 @@ import { FinalAnswers } from './final-answers.ts';
 import { locateMisuse } from './locate-misuse.ts';
 import { NodeComparer } from './node-comparer.ts';
 import type { Rechecks } from './rechecks.ts';
+import { ReadReserve } from './read-reserve.ts';
 import type { StallMonitor } from './stall-monitor.ts';
 import { Standby } from './standby.ts';
 import type { Read } from './work-probes.ts';
@@ -124,8 +128,6 @@ const UNRECORDABLE = { type: 'info', error: 'the client returned what cannot be 
 const DRAIN_MS = 25_000;
 /** The final operations may take twice as long as the main phase did, and this much longer. */
 const FINAL_MS = 120_000;
-/** The number of processes that compare the final reads on each node. */
-const READERS_PER_NODE = 4;
 /** The longest that a failover takes, in election timeouts. */
 const FAILOVER_TIMEOUTS = 2;
 /**
@@ -148,6 +150,7 @@ export class WorkloadRunner implements ClientControl {
   readonly #readyTimeoutMs: number;
   readonly #standby: Standby | undefined;
   readonly #follower: FaultFollower;
+  readonly #reserve: ReadReserve;
   #held: Promise<unknown> | undefined;
   /** The operations of the main phase that are under way. */
   readonly #performing = new Set<Promise<unknown>>();
@@ -193,6 +196,7 @@ export class WorkloadRunner implements ClientControl {
       readyTimeoutMs,
       onMisuse,
     });
+    this.#reserve = new ReadReserve(this.#main, this.#clients, (operation) => this.#onlyReads(operation));
     this.#follower = new FaultFollower(this.#standby, (faults) => {
       for (const { running } of this.#groups) running.observeFaults(faults);
     });
@@ -248,7 +252,9 @@ export class WorkloadRunner implements ClientControl {
   async mainPhase(signals: MainPhaseSignals): Promise<void> {
     setMaxListeners(0, signals.stopGenerating, signals.abortPending);
     const burstsFrom = isSwitchedOff('bursts') ? undefined : performance.now();
+    this.#reserve.open((process, operation) => this.#perform(process, operation, {}, signals.abortPending));
     await Promise.all(this.#processes.map((process) => this.#runProcess(process, signals, burstsFrom)));
+    await this.#reserve.close();
     if (!signals.abortPending.aborted) this.#expectValues();
   }
 
@@ -350,6 +356,10 @@ export class WorkloadRunner implements ClientControl {
     return await running;
   }
 
+  reserveRead(node: string, step: (read: (() => void) | undefined) => Promise<void>): Promise<void> {
+    return this.#reserve.during(node, step);
+  }
+
   async raiseRateDuring(step: () => Promise<void>): Promise<void> {
     this.#rateFactor = RAISED_RATE;
     await step().finally(() => (this.#rateFactor = 1));
@@ -399,20 +409,10 @@ export class WorkloadRunner implements ClientControl {
     return reads.includes(operation.f) || isReadOnlyTransaction(operation);
   }
 
-  /**
-   * Adds reader processes for each node. Their numbers map to nodes in the same way as those of the other processes.
-   * They connect on first use.
-   */
   #comparerOf({ nodes, required }: ComparedNodes, signal: AbortSignal): NodeComparer {
-    const first = Math.ceil(this.#processes.length / nodes.length) * nodes.length;
     const { convergenceMs = CONVERGENCE_MS } = this.#main.workload;
-    const readersOf = (at: number): number[] =>
-      Array.from({ length: READERS_PER_NODE }, (_, lane) => first + lane * nodes.length + at);
-    for (const at of nodes.keys())
-      for (const process of readersOf(at))
-        this.#clients.addReader(process, [...nodes.slice(at), ...nodes.slice(0, at)]);
     return new NodeComparer({
-      processes: new Map(nodes.map(({ id }, at) => [id, readersOf(at)])),
+      processes: addReaders(this.#clients, this.#processes.length, nodes),
       required,
       convergenceMs,
       nowMs: this.nowMs,
@@ -449,8 +449,8 @@ export class WorkloadRunner implements ClientControl {
         : pauseFor(pauseMs, stopGenerating));
       if (this.#follower.faults.begun > this.#follower.faults.ended)
         await this.#standBy(process, stopGenerating);
-      while (this.#held !== undefined && !stopGenerating.aborted)
-        await unlessAborted(this.#held, stopGenerating).catch(() => undefined);
+      for (let held; (held = this.#held ?? this.#reserve.holdOf(process)) && !stopGenerating.aborted;)
+        await unlessAborted(held, stopGenerating).catch(() => undefined);
       if (stopGenerating.aborted) return;
       const recheck = rechecks?.next(process, this.#follower.faults);
       const next = recheck ?? running.next(process);
@@ -461,7 +461,7 @@ export class WorkloadRunner implements ClientControl {
       if (isWait(next)) continue;
       const performing = this.#perform(process, next, recheck ? { comparison: 'recheck' } : {}, abortPending);
       this.#performing.add(performing);
-      const completed = await performing;
+      const completed = await this.#reserve.follow(process, next, performing);
       rechecks?.observe(completed);
       this.#performing.delete(performing);
     }
