@@ -8,6 +8,7 @@ import { createDockerEnvironment } from './containers/docker/docker-environment.
 import type { Environment, EnvironmentOptions } from './environment.ts';
 import type { NetworkChoice } from './local/create-network.ts';
 import { createLocalEnvironment } from './local/local-environment.ts';
+import { versionsSchema } from './versions.ts';
 
 export const ENVIRONMENT_CHOICES = ['auto', 'docker', 'local', 'namespaces', 'proxies'] as const;
 export type EnvironmentChoice = (typeof ENVIRONMENT_CHOICES)[number];
@@ -75,6 +76,8 @@ const systemSchema = z.strictObject({
   stopSignal: OPTIONAL.text,
   stopGraceMs: OPTIONAL.number,
   command: OPTIONAL.function,
+  versions: versionsSchema,
+  versionsOf: OPTIONAL.function,
   container: OPTIONAL.object,
   status: OPTIONAL.function,
   look: OPTIONAL.function,

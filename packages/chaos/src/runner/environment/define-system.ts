@@ -22,7 +22,9 @@ import type {
   Requirement,
   RunningNode,
   SystemUnderTest,
+  Version,
 } from './system.ts';
+import { versionsSchema } from './versions.ts';
 
 /**
  * The information from which a node's command line is built. The node must listen at `host`, on the port numbers in
@@ -65,11 +67,18 @@ export interface RoleDefinition<Port extends string = string> {
   readonly ports?: Readonly<Record<Port, number | `${number}/${'tcp' | 'udp'}`>>;
   /** The command that runs a node. Not needed with a compose file. */
   command?(node: SystemNode<Port>): Words | (Omit<NodeCommand, 'argv'> & { readonly argv: Words });
+  /**
+   * A run starts the nodes on the first version, and upgrades them to the second. A role with its own `command` does
+   * not inherit them.
+   */
+  readonly versions?: readonly [DescribedVersion<Port>, DescribedVersion<Port>];
   /** Called before the first start of a node. Earlier nodes are already running. */
   setUp?(node: SystemNode<Port> & SetUpActions): unknown;
   /** Asks a node; rejects if it does not answer. Default: a node is up while it listens on its first port. */
   status?(node: Endpoint<Port>, signal: AbortSignal): Promise<SystemStatus | void>;
 }
+
+type DescribedVersion<Port extends string> = Omit<Version, 'command'> & Pick<RoleDefinition<Port>, 'command'>;
 
 interface Role extends Omit<RoleDefinition, 'ports'> {
   /** `none` declares a worker that listens on no port, whatever ports the system has or a compose service exposes. */
@@ -129,6 +138,7 @@ const roleSchema = z.strictObject({
     .record(z.string().regex(/^[A-Za-z]/), portSchema, 'expected ports by name, such as { client: 6379 }')
     .optional(),
   command: functionSchema.optional(),
+  versions: versionsSchema,
   setUp: functionSchema.optional(),
   status: functionSchema.optional(),
 });
@@ -164,7 +174,8 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
     return Object.keys(ports).length > 0 ? ports : undefined;
   };
   const kinds = names.length > 0 ? names : [''];
-  const hasCommand = (role: string): boolean => ownerOf(own, role, 'command').command !== undefined;
+  const hasCommand = (role: string): boolean =>
+ [ownerOf(own, role, 'command'), ...(describedVersionsOf(own, role) ?? [])].some((one) => one.command !== undefined);
   const isPortless = (role = ''): boolean =>
     roles[role]?.ports === null || (hasCommand(role) && portsOf(role) === undefined);
   if (kinds.some(hasCommand) && !kinds.some(portsOf))
@@ -200,6 +211,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
     ...(own.form && { form: own.form.bind(own) }),
     requires: Object.entries(requires).map(([program, install]): Requirement => ({ program, install })),
     ...startersOf(own, new Map()),
+    ...(own.versions && { versions: toVersions(own, own.versions, new Map()) }),
     status: async (clientUrl, signal, node = { id: clientUrl, clientUrl }) =>
       await askNode(own, node, signal),
     forRoles: (byNode) => {
@@ -207,6 +219,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
       if (byNode.size === 0) return {};
       return {
         ...startersOf(own, byNode),
+        versionsOf: versionsByNode(own, byNode),
         rolesWithoutStatus,
         isPortless: (node) => isPortless(byNode.get(node)),
         portsOf: (node) => roles[byNode.get(node) ?? '']?.ports ?? portsOf(),
@@ -223,6 +236,35 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
 function ownerOf(system: SystemDescription, role: string | undefined, field: keyof RoleDefinition): Role {
   const definition = system.roles?.[role ?? ''];
   return definition?.[field] === undefined ? system : definition;
+}
+
+function describedVersionsOf(system: SystemDescription, role = ''): Role['versions'] {
+  const own = system.roles?.[role];
+  return own?.versions ?? (own?.command === undefined ? system.versions : undefined);
+}
+
+function toVersions(
+  own: SystemDescription,
+  [first, second]: NonNullable<Role['versions']>,
+  byNode: ReadonlyMap<string, string>,
+): [Version, Version] {
+  const toVersion = ({ command, ...rest }: typeof first): Version => ({
+    ...rest,
+    ...(command && { command: (context) => readCommand(command(systemNodeOf(own, context, byNode))) }),
+  });
+  return [toVersion(first), toVersion(second)];
+}
+
+/** Nodes that share a declaration of versions get the same object. */
+function versionsByNode(
+  own: SystemDescription,
+  byNode: ReadonlyMap<string, string>,
+): NonNullable<SystemUnderTest['versionsOf']> {
+  const made = new Map<object, [Version, Version]>();
+  return (node) => {
+    const described = describedVersionsOf(own, byNode.get(node));
+    return described && made.getOrInsertComputed(described, () => toVersions(own, described, byNode));
+  };
 }
 
 function checkRoles(defined: readonly string[], used: readonly string[]): void {

@@ -10,7 +10,7 @@ import type { LinkRules } from './controls/network/link-rules.ts';
 import type { TrafficControl } from './controls/network/traffic.ts';
 import type { Channel, MessageRelay } from './message-relay.ts';
 import type { Shell } from './shell.ts';
-import type { NodeActions, PortSpec, SystemUnderTest } from './system.ts';
+import type { NodeActions, PortSpec, SystemUnderTest, VersionIndex } from './system.ts';
 
 /** From → to; a link is cut when what `from` sends does not reach `to`. */
 export interface Link {
@@ -293,6 +293,8 @@ export interface Environment {
    * the command that the system now returns for it. Missing if the environment cannot do this.
    */
   replace?(node: string): Promise<void>;
+  /** @internal Makes a stopped node start on this one of the system's `versions` from now on, and keeps its data. */
+  setVersion?(node: string, index: VersionIndex): Promise<void>;
   /** @internal Gives a killed node other addresses, to which its names then resolve. Missing where that cannot be done. */
   changeAddress?(node: string): Promise<AddressChange>;
   pause(node: string): Promise<void>;

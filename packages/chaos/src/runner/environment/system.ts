@@ -149,6 +149,19 @@ export interface StateDigest {
   readonly hash: string;
 }
 
+/** One of the two versions of a system. Without `command` and `image`, it is what the system itself runs. */
+export interface Version<Command = (context: NodeContext) => NodeCommand> {
+  /** The name in the verdict and the report, such as `3.4`. */
+  readonly name: string;
+  /** Replaces the system's `command` if the nodes run as processes. */
+  readonly command?: Command;
+  /** Replaces the image if the nodes run in containers. */
+  readonly image?: string;
+}
+
+/** 0 for the first of a system's versions, and 1 for the second. */
+export type VersionIndex = 0 | 1;
+
 /** A system that can be started as a cluster. `defineSystem` makes one from a shorter description. */
 export interface SystemUnderTest extends Partial<StopSettings> {
   readonly name: string;
@@ -165,6 +178,10 @@ export interface SystemUnderTest extends Partial<StopSettings> {
    * The command that starts a node as a process of this computer. Throws {@link ChaosError} if the program is missing.
    */
   command(context: NodeContext): NodeCommand;
+  /** A run starts the nodes on the first version, and upgrades them to the second. */
+  readonly versions?: readonly [Version, Version];
+  /** @internal The versions of a node in a system with roles. They replace `versions`. */
+  versionsOf?(node: string): SystemUnderTest['versions'];
   /** Missing if it cannot run in a container. */
   readonly container?: ContainerSpec;
   /** Asks the node at `clientUrl`; rejects if it does not answer. The runner also passes the `node` of that URL. */

@@ -34,6 +34,8 @@ export const EFFECTS = [
   'changes-address',
   /** The nodes of the fault lose their connections, and their peers are not told. */
   'abandons-connections',
+  /** The nodes of the fault start again on another version. */
+  'changes-version',
 ] as const;
 
 export type Effect = (typeof EFFECTS)[number];

@@ -180,6 +180,13 @@ export interface MissingData {
   readonly until: number;
 }
 
+/** The version that a node runs. `index` is its position in the system's `versions`. */
+export interface NodeVersion {
+  readonly node: string;
+  readonly name: string;
+  readonly index: 0 | 1;
+}
+
 export const NOTE_KINDS = [
   'leader',
   'recovered',
@@ -188,6 +195,8 @@ export const NOTE_KINDS = [
   'exit',
   'protocol',
   'topology',
+  'versions',
+  'failed-version',
   'services',
   'stall',
   'unseen-work',
@@ -203,6 +212,8 @@ export interface NoteRecord {
    * - `exit`: an exit that violates no rule.
    * - `protocol`: a node printed something that is not a valid message.
    * - `topology`: the runner stopped, paused or started a node, or changed the cut links.
+   * - `versions`: the version that each node runs from now on.
+   * - `failed-version`: a node did not come up on the version that it was given at `at`.
    * - `services`: the services of an application.
    * - `stall`: a service has not resumed its work after a fault.
    * - `unseen-work`: only in runs of 0.6.0 and earlier, where the runner could not see whether work was resumed.
@@ -224,6 +235,7 @@ export interface NoteRecord {
    */
   readonly at?: number;
   readonly topology?: Topology;
+  readonly versions?: readonly NodeVersion[];
   /** @internal */
   readonly application?: Application;
   /** @internal */

@@ -48,6 +48,8 @@ export interface RunStart {
   readonly hasFixedMembers?: boolean;
   /** The nodes that faults do not aim at. */
   readonly spared?: readonly string[];
+  /** Set if the system names two versions. `and back` if the test also asks for a rollback. */
+  readonly upgrade?: 'one way' | 'and back';
   /** How many nodes may fail while the system still accepts writes, if the test declares that. */
   readonly tolerates?: number;
   /**

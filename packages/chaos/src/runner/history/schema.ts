@@ -64,6 +64,7 @@ const runStart = z.looseObject({
   nodes: texts,
   leadership: z.enum(['elected', 'fixed', 'none']),
   spared: texts.optional(),
+  upgrade: z.enum(['one way', 'and back']).optional(),
   hasOwnGenerator: z.boolean().optional(),
   electionTimeoutMs: z.coerce.number().optional(),
   depth: z.enum(['default', 'thorough']).optional(),
@@ -111,6 +112,7 @@ const application = z.object({
 const noteRecord = z.looseObject({
   kind: z.enum(NOTE_KINDS),
   application: application.optional(),
+  versions: z.array(z.object({ node: z.string(), name: z.string(), index: z.literal([0, 1]) })).optional(),
   topology: z
     .object({ nodes: texts, stopped: texts, paused: texts, cut: z.array(z.tuple([z.string(), z.string()])) })
     .optional(),

@@ -24,6 +24,8 @@ import type { Experiment } from './setup/experiment.ts';
 import { untilView } from './setup/until-view.ts';
 import type { RunFolder } from './storing/run-folder.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
+import { versionedNodes } from './upgrade/check-upgrade.ts';
+import { RollingUpgrade } from './upgrade/rolling-upgrade.ts';
 
 interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'recoveryMs' | 'idleMs'> {
   readonly environment: Environment;
@@ -53,6 +55,8 @@ export class NemesisDriver {
   thoroughEffects: readonly string[] | undefined;
   /** The experiment's time limit, unless the plan of an open-ended run needs more time. */
   timeLimitSeconds: number;
+  /** Set if the system names two versions. */
+  readonly upgrade: RollingUpgrade | undefined;
   readonly #experiment: Experiment;
   readonly #parts: DriverParts;
   /** The kinds of faults that have already been announced as impossible to inject. */
@@ -69,6 +73,7 @@ export class NemesisDriver {
     this.#parts = parts;
     this.required = experiment.nemesis?.names ?? [];
     this.timeLimitSeconds = experiment.timeLimitSeconds;
+    if (versionedNodes(parts.environment).length > 0) this.upgrade = new RollingUpgrade(experiment, parts);
     parts.recorder.subscribe((event) => this.#announceSkipped(event));
   }
 
@@ -100,8 +105,9 @@ export class NemesisDriver {
       callTimeoutMs,
       application: policy.adaptsToSystem ? view.application : undefined,
     };
-    const plan = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
-    if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, plan?.timeLimitSeconds ?? 0);
+    const drawn = await this.#call('planIn', (nemesis) => nemesis.planIn?.(environment, parameters));
+    if (extendsTime) this.timeLimitSeconds = Math.max(timeLimitSeconds, drawn?.timeLimitSeconds ?? 0);
+    const plan = drawn && (this.upgrade?.schedule(drawn, this.timeLimitSeconds * 1000) ?? drawn);
     progress.timeLimitSeconds = this.timeLimitSeconds;
     // Such a run does not reach the end of its plan, so the progress line shows the elapsed time instead of the
     // position in the plan.
@@ -159,7 +165,11 @@ export class NemesisDriver {
     end.addEventListener('abort', abort, { once: true });
     this.#start = recorder.now();
     abortWhenDue();
-    const run = this.#liveRun(work, end);
+    const steps = { ...hooks, signal: end, run: this.#liveRun(work, end) };
+    const run: LiveRun = {
+      ...steps.run,
+      changeVersions: (fault) => this.#changeVersions((upgrade) => upgrade.advanceTo(fault, steps)),
+    };
     const context: NemesisContext = {
       ...hooks,
       environment,
@@ -170,12 +180,13 @@ export class NemesisDriver {
       signal: faults.signal,
       run,
     };
-    await this.#inject(context);
+    if (await this.#changeVersions((upgrade) => upgrade.begin(steps))) await this.#inject(context);
     await this.#storeReached();
     warnOfUnprovedFaults(view.faults.installed);
-    const isCutShort = this.#parts.missingData?.endsFaults === true;
+    const isCutShort = this.#parts.missingData?.endsFaults === true || this.upgrade?.isHalted === true;
     if (!isCutShort && !hasReason(this.#problems, 'not_recovered')) {
       await pauseFor(Math.max(0, timeLimitMs - this.#elapsedMs), end);
+      await this.#changeVersions((upgrade) => upgrade.finish(steps));
       const enough = untilView(() => !this.#lacksOperations(), Infinity, end);
       await this.#parts.progress.during('enough operations to succeed', Infinity, enough);
     }
@@ -211,15 +222,30 @@ export class NemesisDriver {
    * an application with a time limit, which must end on time.
    */
   async #awaitWork<Result>(wait: () => Promise<Result>): Promise<Result> {
-    const { recorder, policy, view } = this.#parts;
-    if (policy.extendsTime || view.application === undefined) this.#haltedAt = recorder.now();
+    const { policy, view } = this.#parts;
+    const waiting = (this.#waiting = wait());
+    return await (policy.extendsTime || view.application === undefined ? this.#haltFor(waiting) : waiting);
+  }
+
+  /** Stops the clock of the faults during a wait, unless an outer wait has already done so. */
+  async #haltFor<Result>(waiting: Promise<Result>): Promise<Result> {
+    if (this.#haltedAt !== undefined) return await waiting;
+    const haltedAt = (this.#haltedAt = this.#parts.recorder.now());
     try {
-      const waiting = (this.#waiting = wait());
       return await waiting;
     } finally {
-      if (this.#haltedAt !== undefined) this.#start += recorder.now() - this.#haltedAt;
+      this.#start += this.#parts.recorder.now() - haltedAt;
       this.#haltedAt = undefined;
     }
+  }
+
+  /** Changes of version take none of the faults' time. Resolves to false if no further fault may be injected. */
+  async #changeVersions(change: (upgrade: RollingUpgrade) => Promise<boolean>): Promise<boolean> {
+    if (this.upgrade === undefined) return true;
+    return await this.#haltFor(change(this.upgrade)).catch((error: unknown) => {
+      this.#problems.push({ code: 'run_failed', message: `the upgrade failed: ${messageOf(error)}` });
+      return false;
+    });
   }
 
   async #awaitMissingData(run: LiveRun): Promise<boolean> {

@@ -196,6 +196,8 @@ export class Run {
     this.recorder.subscribe((event) => {
       // The runner has already waited longer for the stalled work than the rest of the run would, so it stops here.
       if (noteOf(event)?.kind === 'stall') this.#stop();
+      // The rest of the run would only wait for the node that did not come up.
+      if (noteOf(event)?.kind === 'failed-version') this.#stop();
     });
     this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
     const stop = (this.#interrupted = firstAbort([parts.signal, ...this.#failures], this.#over.signal));
@@ -321,6 +323,7 @@ export class Run {
     });
     await this.faults.preflight();
     await unlessAborted(environment.start(), this.#interrupted);
+    this.faults.upgrade?.noteVersions();
     this.awaits('the nodes to answer');
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);

@@ -89,6 +89,8 @@ export interface TestDefinition<Port extends string = string> {
   readonly timeLimit?: Duration;
   /** Gives the run further goals and about fifteen minutes, for rare bugs. Default false. */
   readonly thorough?: boolean;
+  /** Once every node runs the second of the system's `versions`, the run takes them back to the first. Default false. */
+  readonly rollback?: boolean;
   /** The approximate length of a fault, and also of the gap after it. Default 3 s. */
   readonly interval?: Duration;
   /** The maximum number of simultaneous faults. Default 1. */
@@ -139,6 +141,7 @@ const schema = z
     setUpServices: z.array(z.string(), "expected the names of services, such as ['migrate']"),
     ssh: z.looseObject({ hosts: z.array(z.string()) }, "expected an object such as { hosts: ['db1'] }"),
     isolation: isolationLevel,
+    rollback: z.boolean('expected true or false'),
     env: z.enum(ENVIRONMENT_CHOICES),
     availability: z.number().min(0).max(1),
     maelstrom: maelstromSchema,

@@ -68,6 +68,7 @@ export function toExperiment(definition: TestDefinition, seed: number, plan?: Fa
       operationTimeoutMs,
       waive: test.waive,
       strict: test.strict,
+      rollback: test.rollback,
       tolerates: test.tolerates,
       startTimeoutMs: test.startTimeoutMs,
       callTimeoutMs: test.callTimeoutMs,

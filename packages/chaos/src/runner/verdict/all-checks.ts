@@ -5,7 +5,7 @@ import type { CheckReport, Results } from './results.ts';
 export const INVARIANTS = 'invariants';
 
 /** The rules that judge whether a system serves. All other checks judge what it answers. */
-export const SERVICE_RULES: readonly string[] = ['liveness', 'availability', 'crashes'];
+export const SERVICE_RULES: readonly string[] = ['liveness', 'availability', 'crashes', 'upgrade'];
 
 export function allChecks({ checks, rules = [] }: Results): CheckReport[] {
   return [...checks, ...rules];

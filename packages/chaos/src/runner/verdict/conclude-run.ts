@@ -37,6 +37,7 @@ import { checkFields } from './check-fields.ts';
 import { describeViolation } from './describe-findings.ts';
 import { assumptionOfClocks, findInconclusiveReasons, type RunRequirements } from './efficacy.ts';
 import type { RunView } from '../view/run-view.ts';
+import { listVersionPeriods } from '../view/versions.ts';
 import { NO_LOG_FINDINGS } from './invariants.ts';
 import {
   describeLocation,
@@ -166,6 +167,7 @@ export function concludeRun(findings: RunFindings): Results {
       faultsBeforeViolation: first.faults.map(({ id }) => id),
     }),
     ...(view.end?.messages && { messages: { ...view.end.messages, operations: view.invocations } }),
+    ...(run?.upgrade && { versions: listVersionPeriods(view) }),
     ...(view.application && { application: view.application }),
     checks: [...checks, ...further.flatMap((one) => one.reports)],
     ...(run && {

@@ -2,14 +2,19 @@ import { describeApplication } from '../history/application.ts';
 import { hasWrongAnswer } from './all-checks.ts';
 import type { Results } from './results.ts';
 
-/** The services of an application, and the figures by which programs for Maelstrom are graded, each with its label. */
+/**
+ * The services of an application, the versions of the nodes, and the figures by which programs for Maelstrom are graded,
+ * each with its label.
+ */
 export function describeFigures({
   application,
+  versions = [],
   messages,
   checks = [],
 }: Results): [label: string, text: string][] {
   const figures: [string, string][] = [];
   if (application !== undefined) figures.push(['Services', describeApplication(application)]);
+  if (versions.length > 0) figures.push(['Versions', describeVersions(versions)]);
   const invoked = messages?.operations ?? 0;
   const each = (count: number): string => (count / invoked).toFixed(2);
   if (messages !== undefined && invoked > 0)
@@ -24,6 +29,16 @@ export function describeFigures({
         `median ${ms['0.5']} ms, 95 % ${ms['0.95']} ms, 99 % ${ms['0.99']} ms, maximum ${ms['1']} ms`,
       ]);
   return figures;
+}
+
+/** Such as `n1, n2: 3.3, then 3.4; n3: 3.3`. */
+function describeVersions(periods: NonNullable<Results['versions']>): string {
+  const nodesByCourse = new Map<string, string[]>();
+  for (const node of new Set(periods.map((period) => period.node))) {
+    const course = periods.flatMap((period) => (period.node === node ? period.version : [])).join(', then ');
+    nodesByCourse.set(course, [...(nodesByCourse.get(course) ?? []), node]);
+  }
+  return [...nodesByCourse].map(([course, nodes]) => `${nodes.join(', ')}: ${course}`).join('; ');
 }
 
 /** Leaves out the faults without evidence of an effect, since the system may have had nothing to recover from. */

@@ -6,6 +6,7 @@ import type { Json } from '../history/operation.ts';
 import type { Reason, ReasonCode } from '../history/reason.ts';
 import type { FinalState, Rule } from '../history/run-notes.ts';
 import type { Counts, LeaderTerm } from '../view/run-view.ts';
+import type { VersionPeriod } from '../view/versions.ts';
 import type { KeysResults } from './keys-results.ts';
 
 export type { Counts, FinalState, LeaderTerm };
@@ -122,6 +123,8 @@ export interface Results {
   /** The exits that violate no rule: exits of services that are not nodes, and exits that a fault explains. */
   readonly exits?: readonly Crash[];
   readonly exposure?: Exposure;
+  /** Set if the system names two versions: which of them each node ran, and when. */
+  readonly versions?: readonly VersionPeriod[];
   /** Set for an application: its services, and what each needs. */
   readonly application?: Application;
   /**

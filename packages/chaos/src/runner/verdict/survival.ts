@@ -19,6 +19,7 @@ const CLASSES: readonly (readonly [Effect, string])[] = [
   ['changes-address', 'new addresses'],
   ['abandons-connections', 'vanished machines'],
   ['resets-connections', 'reset connections'],
+  ['changes-version', 'changes of version'],
   ['shuts-down', 'deployments'],
   ['restarts-in-turn', 'deployments'],
   ['stops', 'kills'],

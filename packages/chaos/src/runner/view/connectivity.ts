@@ -26,6 +26,7 @@ const OF_TOPOLOGY: readonly Effect[] = [
   'pauses',
   'restarts',
   'restarts-in-turn',
+  'changes-version',
   'loses-unsynced-data',
   'interrupts-recovery',
   'leaves-bare-majority',

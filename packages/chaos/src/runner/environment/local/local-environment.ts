@@ -34,7 +34,8 @@ import { canPause } from '../process/can-pause.ts';
 import { StrayProcesses } from '../process/stray-processes.ts';
 import { LOCAL_SHELL } from '../shell.ts';
 import { lookUpUser } from '../system-user.ts';
-import type { NodeActions, SystemUnderTest } from '../system.ts';
+import type { NodeActions, SystemUnderTest, VersionIndex } from '../system.ts';
+import { NodeVersions, requireVersionsAs } from '../versions.ts';
 import { clockHook, type LocalClocks } from './clock-hook.ts';
 import { createNetwork, type NetworkChoice } from './create-network.ts';
 import type { LocalNetwork } from './local-network.ts';
@@ -62,6 +63,7 @@ export async function createLocalEnvironment(
   findsLibfaketime: () => Promise<boolean> = hasLibfaketime,
 ): Promise<Environment> {
   const { system, firstPort } = options;
+  requireVersionsAs('command', system, options.nodes);
   await checkRequirements(LOCAL_SHELL, system.requires);
   const name = process.geteuid?.() === 0 ? system.user : undefined;
   const user = name === undefined ? undefined : await lookUpUser(LOCAL_SHELL, name);
@@ -143,6 +145,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     this.#cluster = {
       ...parts,
       system,
+      versions: new NodeVersions(system),
       runId,
       hooks,
       disks: this.disks,
@@ -182,6 +185,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   protected async startNodes(): Promise<void> {
     this.#cluster.folders.removeAtExit();
+    for (const node of this.#nodes.values()) await node.checkVersions();
     if (this.system.setUp === undefined) await Promise.all(this.names.map((node) => this.restart(node)));
     else
       for (const node of this.names) {
@@ -195,6 +199,11 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
   async replace(node: string): Promise<void> {
     await this.shutDown(node);
     await this.restart(node);
+  }
+
+  async setVersion(node: string, index: VersionIndex): Promise<void> {
+    this.#cluster.versions.set(this.node(node).id, index);
+    if (this.clocks instanceof NativeClocks) await this.clocks.forget(node);
   }
 
   actions(node: string): NodeActions {

@@ -18,6 +18,7 @@ import { LOCAL_SHELL, type NodeHost, type Shell } from '../shell.ts';
 import { stopSettingsOf } from '../stop-settings.ts';
 import { asUser, type SystemUser } from '../system-user.ts';
 import type { NodeActions, NodeCommand, NodeContext, SystemUnderTest } from '../system.ts';
+import type { NodeVersions } from '../versions.ts';
 import type { LocalNetwork } from './local-network.ts';
 import type { NodeFolders } from './node-folders.ts';
 import type { HookedNode, NodeHook } from './node-hook.ts';
@@ -27,6 +28,7 @@ import { restrictingOption } from './restricting-option.ts';
 /** What all nodes of a local cluster share. */
 export interface LocalCluster {
   readonly system: SystemUnderTest;
+  readonly versions: NodeVersions;
   readonly runId: string;
   readonly network: LocalNetwork;
   readonly folders: NodeFolders;
@@ -135,7 +137,14 @@ export class LocalNode implements EnvironmentNode, HookedNode {
   }
 
   command(): NodeCommand {
-    return this.#cluster.system.command(this.#context());
+    return this.#cluster.versions.command(this.#context());
+  }
+
+  async checkVersions(): Promise<void> {
+    await this.#cluster.versions.checkPrograms(
+      this.#context(),
+      ({ argv: [program = ''], env }) => findProgram(program, env?.['PATH'] ?? pathWithSbin()) !== undefined,
+    );
   }
 
   /** Sets the node up first if it has no data. */

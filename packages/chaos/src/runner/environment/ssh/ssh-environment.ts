@@ -30,7 +30,8 @@ import { settleAll } from '../controls/network/settle-all.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { setUpNode } from '../node-actions.ts';
 import { clientUrlOf, locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
-import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest } from '../system.ts';
+import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest, VersionIndex } from '../system.ts';
+import { NodeVersions, requireVersionsAs } from '../versions.ts';
 import { findSecondNetwork, type Machine } from './second-network.ts';
 import { SshNode } from './ssh-node.ts';
 import { checkSshOptions, type SshOptions } from './ssh-options.ts';
@@ -52,6 +53,7 @@ const LISTEN_POLL_MS = 100;
  */
 export async function createSshEnvironment(options: SshEnvironmentOptions): Promise<Environment> {
   checkSshOptions(options.ssh, options.nodes);
+  requireVersionsAs('command', options.system, options.nodes);
   await mkdir(join(options.directory, 'logs'), { recursive: true });
   // The control sockets are not in the run's folder, because the path of a socket is limited to 104 bytes.
   return new SshEnvironment(options, await temporaryFolder('seaworthy-ssh-'));
@@ -66,6 +68,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
   readonly monotonic = new TimeNamespaces((id) => this.node(id).host, true);
   readonly disks: NodeDisks;
   readonly #runId: string;
+  readonly #versions: NodeVersions;
   readonly #sockets: TemporaryFolder;
   readonly #nodes: readonly SshNode[];
   readonly #sshPorts: number[] = [];
@@ -81,6 +84,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     this.traffic = this.network.traffic;
     this.disks = new NodeDisks(options, (id) => diskHostOf(this.node(id)));
     this.#runId = runId;
+    this.#versions = new NodeVersions(system);
     this.#sockets = sockets;
     this.clocks = new NativeClocks(options, {
       host: (id) => this.node(id).host,
@@ -118,6 +122,11 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   async fate(node: string): Promise<ProcessStatus> {
     return { runs: await this.node(node).runs() };
+  }
+
+  async setVersion(node: string, index: VersionIndex): Promise<void> {
+    this.#versions.set(this.node(node).id, index);
+    await this.clocks.forget(node);
   }
 
   actions(node: string): NodeActions {
@@ -163,6 +172,8 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await settleAll(this.#nodes.map((node) => this.#checkPorts(node)));
     await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
     await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
+    for (const node of this.#nodes)
+ await this.#versions.checkPrograms(this.#contextOf(node), (command) => node.hasProgram(command));
     void this.#followLogs();
     if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
     else for (const node of this.#nodes) await this.#setUpAndStart(node);
@@ -227,7 +238,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
 
   #commandOf(node: SshNode): NodeCommand {
     try {
-      const command = this.system.command(this.#contextOf(node));
+      const command = this.#versions.command(this.#contextOf(node));
       if (!Array.isArray(command.argv)) throw new TypeError('it must return { argv }, and not as a promise');
       return command;
     } catch (cause) {

@@ -199,26 +199,21 @@ export class SshNode implements EnvironmentNode {
     return await (first === undefined ? this.runs() : this.#plan.network.listens(this.id, first));
   }
 
+  async hasProgram({ argv: [program = ''], env = {} }: NodeCommand): Promise<boolean> {
+    const find = ['/bin/sh', '-c', FIND_PROGRAM, 'sh', this.#dataDir, program];
+    return (await runIn(this.connection.shell, [...withVariables(env), ...find])) !== '';
+  }
+
   /** Resolves when the process exists. */
   async #launch({ argv, env = {} }: NodeCommand): Promise<void> {
     const { id, clocks, monotonic } = this.#plan;
     const { shell } = this.connection;
-    const variables = ['env', '--', ...Object.entries(env).map((pair) => pair.join('='))];
-    const [program = ''] = argv;
+    const variables = withVariables(env);
     // Check here, because behind the wrapper commands a missing program would show up only in the log.
-    const found = await runIn(shell, [
-      ...variables,
-      '/bin/sh',
-      '-c',
-      FIND_PROGRAM,
-      'sh',
-      this.#dataDir,
-      program,
-    ]);
-    if (found === '')
+    if (!(await this.hasProgram({ argv, env })))
       throw new ChaosError(
         'environment_unavailable',
-        `the program ${program} was not found on ${this.hostName}`,
+        `the program ${argv[0]} was not found on ${this.hostName}`,
       );
     // Fetch all output of the previous start first, so that it is skipped in later quotes.
     await this.fetchLog();
@@ -313,4 +308,8 @@ async function resolveHost(host: string, ssh: SshOptions): Promise<string | unde
   } catch {
     return undefined;
   }
+}
+
+function withVariables(env: Readonly<Record<string, string>>): string[] {
+  return ['env', '--', ...Object.entries(env).map((pair) => pair.join('='))];
 }

@@ -11,6 +11,8 @@ export interface ScheduledFault {
   readonly goal?: string | undefined;
   /** Set if the run can be valid even if this fault has no effect. */
   readonly isOptional?: boolean | undefined;
+  /** If the system names two versions: how many changes of a node's version come before this fault. */
+  readonly stage?: number | undefined;
   /**
    * @internal Set if the fault only fills the remaining time of the run, and is dropped once that time is over. A
    * stored plan contains only the fillers that began.
@@ -76,6 +78,7 @@ const faultSchema = z
     action: z.looseObject({ kind: z.string().min(1) }),
     goal: z.string().optional(),
     isOptional: z.boolean().optional(),
+    stage: z.int().positive().optional(),
   })
   .refine(({ startMs, stopMs }) => stopMs > startMs, 'expected stopMs after startMs');
 

@@ -66,6 +66,11 @@ export interface LiveRun {
    * if the write stays missing, and no further faults are then injected.
    */
   awaitMissingData?(): Promise<boolean>;
+  /**
+   * Called when no fault is active. Changes the versions of the nodes that are due before the fault with this id.
+   * Resolves to false if that failed, and no further faults are then injected.
+   */
+  changeVersions?(fault: string): Promise<boolean>;
   /** Whether the run must continue because too few operations have succeeded. */
   lacksOperations(): boolean;
   /** Records that these kinds turned out not to fit the system. */

@@ -53,6 +53,7 @@ export class SystemWaits {
   async awaitTurn(together: readonly FaultToPlay[]): Promise<boolean> {
     if (this.#injector.active.length > 0) return true;
     if ((await this.#options.run?.awaitMissingData?.()) === false) return false;
+    if ((await this.#options.run?.changeVersions?.(together[0]?.id ?? '')) === false) return false;
     return (await this.#services?.awaitTurn(together)) ?? true;
   }
 

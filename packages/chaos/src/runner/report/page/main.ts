@@ -20,6 +20,7 @@ import { makeStory } from './story.ts';
 import { Timeline } from './timeline.ts';
 import { makeToolbar } from './toolbar.ts';
 import { isOfTransactions } from './transaction-anomaly.ts';
+import { makeVersions } from './versions.ts';
 
 function build(): void {
   const root = document.getElementById('report');
@@ -69,7 +70,7 @@ function build(): void {
       (part) => part !== undefined,
     ),
     makeCoverage(model),
-    ...[makeSurvival(context)].filter((part) => part !== undefined),
+    ...[makeVersions(model), makeSurvival(context)].filter((part) => part !== undefined),
     ...(isValid ? isolation : []),
     plots.element,
     ...makeTables(context, timeline),

@@ -54,6 +54,7 @@ const schema = z.strictObject({
   ).optional(),
   availability: expecting('a share from 0 to 1', (share: number) => share >= 0 && share <= 1).optional(),
   strict: OPTIONAL.flag,
+  rollback: OPTIONAL.flag,
   stricterThan: OPTIONAL.object,
   isOpenEnded: OPTIONAL.flag,
   hasRaftLogs: OPTIONAL.flag,

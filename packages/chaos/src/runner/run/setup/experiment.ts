@@ -32,6 +32,8 @@ export interface Experiment {
   readonly extraWorkloads?: readonly ExtraWorkloadName[];
   /** Default: none. A run without a nemesis shows only that the system works, and not that it survives faults. */
   readonly nemesis?: Nemesis;
+  /** Once every node runs the second of the system's `versions`, the run takes them back to the first. Default false. */
+  readonly rollback?: boolean;
   readonly seed: number;
   /** How long faults are injected. The set-up and the final reads take additional time. */
   readonly timeLimitSeconds: number;

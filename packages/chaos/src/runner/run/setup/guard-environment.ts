@@ -15,6 +15,7 @@ const METHODS: Readonly<Record<string, string>> = {
   'environment.kill': 'change',
   'environment.restart': 'change',
   'environment.replace': 'change',
+  'environment.setVersion': 'change',
   'environment.changeAddress': 'change',
   'environment.pause': 'change',
   'environment.resume': 'change',

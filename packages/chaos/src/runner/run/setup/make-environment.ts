@@ -4,6 +4,7 @@ import type { Outline } from '../../nemesis/interface/nemesis.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { servicesOf } from '../../nemesis/planning/services-of.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
+import { checkUpgrade } from '../upgrade/check-upgrade.ts';
 import { checkEnvironment } from './check-experiment.ts';
 import type { Experiment } from './experiment.ts';
 import { requireDoneOfApplication } from './require-done.ts';
@@ -28,6 +29,7 @@ export async function makeEnvironment(
   try {
     // A user's own `makeEnvironment` gives no outline.
     checkOutline(environment);
+    checkUpgrade(experiment, environment);
     return environment;
   } catch (error) {
     // The refusal is the error to report.

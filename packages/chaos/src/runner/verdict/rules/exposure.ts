@@ -4,9 +4,11 @@ import { describeUntestedClocks } from '../../nemesis/faults/clock/clock-coverag
 import { isPartition } from '../../nemesis/faults/network/partition-evidence.ts';
 import { countGoals, describeUnmet } from '../../nemesis/planning/unmet-goals.ts';
 import type { RunView } from '../../view/run-view.ts';
+import { isVersionChange } from '../../view/versions.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { CheckReport, Exposure } from '../results.ts';
 import { countFailovers } from '../timeline.ts';
+import { describeUntestedVersions } from './upgrade.ts';
 
 const NAMED_KINDS = 3;
 
@@ -36,7 +38,7 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
   const lack = (nodes: readonly string[], what: string): void => {
     if (nodes.length > 0) exposure.notExercised.push(`${what} ${nodes.join(', ')}`);
   };
-  const { installed } = view.faults;
+  const installed = view.faults.installed.filter((fault) => !isVersionChange(fault));
   const hit = new Set(installed.flatMap(({ nodes }) => nodes));
   const services = view.application?.services.filter(({ nodes }) => nodes.some((node) => hit.has(node)));
   const victims = services === undefined ? plural(hit.size, 'node') : plural(services.length, 'service');
@@ -59,7 +61,7 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     for (const { kind, description } of view.notes)
       if (kind === 'unseen-work') exposure.notExercised.push(description);
   }
-  exposure.notExercised.push(...describeMissedFaults(view));
+  exposure.notExercised.push(...describeMissedFaults(view), ...describeUntestedVersions(view, run));
   const held = rules.find(({ counts }) => counts?.[HELD_THROUGH_FAULTS] !== undefined)?.counts?.[
     HELD_THROUGH_FAULTS
   ];

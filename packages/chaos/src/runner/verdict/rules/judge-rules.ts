@@ -6,12 +6,14 @@ import { judgeAvailability } from './availability.ts';
 import { judgeCrashes, judgeProtocol } from './crashes.ts';
 import { judgeExposure } from './exposure.ts';
 import { judgeLiveness, unlessGuessed } from './liveness.ts';
+import { judgeUpgrade } from './upgrade.ts';
 
 /** Undefined if the rule does not apply to the run. */
 type Judge = (view: RunView, run: RunStart, isRejected: boolean) => CheckerResult | undefined;
 
 /** The rules that hold for every workload. */
-const RULES: Partial<Record<Rule | 'availability', Judge>> = {
+const RULES: Partial<Record<Rule | 'availability' | 'upgrade', Judge>> = {
+  upgrade: judgeUpgrade,
   convergence: (view) =>
     view.comparison.nodes.asked.length > 0 ? view.comparison.result(view.readers()) : undefined,
   liveness: (view, _, isRejected) => unlessGuessed(view, judgeLiveness(view, isRejected)),

@@ -59,7 +59,7 @@ import type {
 } from '../../environment.ts';
 import { Outages } from '../../process/exits/outages.ts';
 import { runIn, type Shell } from '../../shell.ts';
-import type { NodeActions, SystemUnderTest } from '../../system.ts';
+import type { NodeActions, SystemUnderTest, VersionIndex } from '../../system.ts';
 import { containerState, isStopped } from '../container-state.ts';
 import { docker, engineVersion, isPodman } from '../docker/docker-cli.ts';
 import { saveLogs } from '../docker/save-logs.ts';
@@ -265,6 +265,30 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     await this.#restarts.resume(this.node(node));
   }
 
+  async setVersion(id: string, index: VersionIndex): Promise<void> {
+    const former = this.node(id);
+    await former.close();
+    await saveLogs(former.container.name, this.logFile(id), { now: this.#logClock });
+    await this.#project.recreate(id, index);
+    const [containers, holders] = await Promise.all([this.#project.containers(), this.#project.holders()]);
+    const node = await this.#createNode(id, containers, holders);
+    this.#nodes = this.#nodes.map((one) => (one === former ? node : one));
+    this.#running = this.#running.map((one) => (one.service === id ? { ...one, id: node.container.name } : one));
+    if (this.#ports.get(id)?.named.length === 0) node.giveUpPort();
+    await this.network.attach([node.host]);
+    node.watch(true);
+  }
+
+  #createNode(
+    id: string,
+    containers: readonly ServiceContainer[],
+    holders: readonly ServiceContainer[],
+  ): Promise<ComposeNode> {
+    const parts = { ...this.#parts, addresses: this.#addresses, containers, holders };
+    const watchers = { network: this.network, exits: this.exits, outages: this.#outages };
+    return createNode(id, parts, { ...watchers, logFile: this.logFile(id) });
+  }
+
   async isHealthy(node: string): Promise<boolean> {
     if (this.#project.declarationOf(node).healthcheck === undefined) return true;
     const { container } = this.node(node);
@@ -336,12 +360,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     signal.throwIfAborted();
     const others = containers.filter(({ service }) => !ports.has(service));
     this.#reportLastExits = watchServiceExits(others, this.exits, this.#outages);
-    const parts = { ...this.#parts, addresses: this.#addresses, containers, holders };
-    const watchers = { network: this.network, exits: this.exits, outages: this.#outages };
-    const nodes = [...ports.keys()].map((id) =>
-      createNode(id, parts, { ...watchers, logFile: this.logFile(id) }),
-    );
-    this.#nodes = await Promise.all(nodes);
+    this.#nodes = await Promise.all([...ports.keys()].map((id) => this.#createNode(id, containers, holders)));
     this.routes = this.#nodes.flatMap((node) => this.#routesOf(node));
     await this.network.attach(this.#nodes.map(({ host }) => host));
     this.#giveUpPorts(await awaitNodes(this.#parts, this.#nodes, signal));

@@ -7,11 +7,13 @@ import { settleAll } from '../../controls/network/settle-all.ts';
 import type { Caveat, EnvironmentOptions } from '../../environment.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import type { SystemUnderTest, VersionIndex } from '../../system.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
 import { labelsOf, projectName, removeLeftovers, removeRun } from '../docker/labels.ts';
 import { loggingFor } from '../docker/logging.ts';
 import { helperImage } from './helper-image.ts';
-import { prepareImages, type ImageConfig } from './images/prepare-images.ts';
+import type { ImageConfig } from './images/prepare-images.ts';
+import { prepareVersions, type ServiceImages } from './images/service-versions.ts';
 import { howToAllow } from './isolation/allow-outside.ts';
 import { findDifferences, withholdUnknownSections } from './isolation/find-differences.ts';
 import { isolateServices } from './isolation/isolate-services.ts';
@@ -44,6 +46,7 @@ const PODMAN_REMOVAL_ROUNDS = 4;
 
 export interface ProjectOptions extends Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
   readonly files: readonly string[];
+  readonly system?: SystemUnderTest | undefined;
   readonly engineVersion: string;
   readonly setUpServices: readonly string[] | undefined;
   /** If empty, the nodes are all services that can be nodes, except the set-up services. */
@@ -82,7 +85,7 @@ export class ComposeProject {
   #subnets: readonly Subnet[] = [];
   /** The holders that have an egress filter. */
   #confined: readonly ServiceContainer[] = [];
-  #images = new Map<string, ImageConfig>();
+  #images: ServiceImages = { configs: new Map(), versions: new Map() };
   /**
    * A temporary folder outside the run's folder, because users share that folder and the model contains the values of
    * `.env`.
@@ -156,7 +159,7 @@ export class ComposeProject {
       files: this.#options.files,
       scratch,
     });
-    const images = prepareImages(model, {
+    const images = prepareVersions(model, {
       ...this.#options,
       project: ownName,
       scratch,
@@ -221,7 +224,7 @@ export class ComposeProject {
   }
 
   imageOf(service: string): ImageConfig {
-    return this.#images.get(this.replicaOf(service).service) ?? {};
+    return this.#images.configs.get(this.replicaOf(service).service) ?? {};
   }
 
   async createNetworks(): Promise<void> {
@@ -255,6 +258,18 @@ export class ComposeProject {
     await settleAll([confine(this.#confined, this.#subnets), checkPublishedPorts(this.model, holders)]);
     onWaiting?.(describeConditions(this.model));
     await start(this.#name, joinHolders(this.model, holders, this.#options.isPodman));
+  }
+
+  /**
+   * Replaces the stopped container of a service by one with the image of a version, and does not start it. As in the
+   * user's own upgrade, Compose keeps the volumes and nothing else.
+   */
+  async recreate(id: string, index: VersionIndex): Promise<void> {
+    const image = this.#images.versions.get(this.replicaOf(id).service)?.[index];
+    if (image === undefined) throw new RangeError(`expected a service that has versions, found ${id}`);
+    this.model.services[id] = { ...this.model.services[id], image };
+    const model = joinHolders(this.model, await this.holders(), this.#options.isPodman);
+    await this.#compose(this.#name, model, ['up', '--no-start', '--no-deps', '--no-build', '--force-recreate', id]);
   }
 
   async #copyFolders(signal: AbortSignal): Promise<void> {

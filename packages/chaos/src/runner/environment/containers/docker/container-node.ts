@@ -34,6 +34,8 @@ export interface ContainerPlan {
   readonly id: string;
   readonly runId: string;
   readonly image: string;
+  /** Set if the data must outlive the container, although the image may declare no volume for it. */
+  readonly needsVolume: boolean;
   readonly isPodman: boolean;
   /** The default signal is that of the image. */
   readonly stop: Partial<StopSettings>;
@@ -155,7 +157,8 @@ export class ContainerNode implements EnvironmentNode {
     const { disks, spec } = this.#plan;
     await disks.create(this.id);
     const directory = disks.dataDir(this.id);
-    if (directory === undefined) return await this.#create(this.name, []);
+    if (directory === undefined)
+      return await this.#create(this.name, this.#plan.needsVolume ? ['--volume', spec.dataDir] : []);
     const options = Object.entries(volumeOptions(directory)).map(
       ([key, value]) => `volume-opt=${key}=${value}`,
     );
@@ -351,6 +354,18 @@ export class ContainerNode implements EnvironmentNode {
     this.#savedUntil = undefined;
     // The data volumes are shared with the new container, and stay.
     await docker(['rm', former]);
+  }
+
+  /** Replaces the stopped container by a container of another image on the same data, and does not start it. */
+  async setImage(image: string): Promise<void> {
+    const next = `${this.name}-next`;
+    this.#plan = { ...this.#plan, image };
+    await this.#create(next, ['--volumes-from', this.name]);
+    await this.saveLogs();
+    // The data volumes are shared with the new container, and stay.
+    await docker(['rm', this.name]);
+    await docker(['rename', next, this.name]);
+    this.#savedUntil = undefined;
   }
 
   async pause(): Promise<void> {

@@ -29,7 +29,8 @@ import type {
 import { freePorts } from '../../free-ports.ts';
 import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import type { TrafficControl } from '../../controls/network/traffic.ts';
-import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest } from '../../system.ts';
+import type { ContainerSpec, NodeActions, NodeCommand, SystemUnderTest, VersionIndex } from '../../system.ts';
+import { versionsOf } from '../../versions.ts';
 import { checkEngine, mountObstacle } from './check-engine.ts';
 import { stageClockFiles } from './clock-files.ts';
 import { ContainerClocks } from './container-clocks.ts';
@@ -42,6 +43,7 @@ import { prepareImage, releaseImage } from './image.ts';
 import { removeLeftovers, removeRun } from './labels.ts';
 import { networkNames } from './networks.ts';
 import { slotAt, type ClusterConfig, type NodeSlot } from './node-slot.ts';
+import { pullVersionImages } from './version-images.ts';
 
 /**
  * A busy engine answers slowly. If the environment was chosen by `auto`, a check with a shorter timeout has already
@@ -65,6 +67,7 @@ export async function createDockerEnvironment(
     throw new ChaosError('environment_unavailable', `${system.name} has no \`container\` specification`);
   }
   const version = await engineVersion(ENGINE_MS);
+  await pullVersionImages(options);
   const image = await prepareImage(system.container.image, options.signal);
   try {
     // An engine in a virtual machine frees a port late, so the check gets an extra port of its own.
@@ -201,6 +204,14 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     });
   }
 
+  async setVersion(node: string, index: VersionIndex): Promise<void> {
+    await this.withNode(node, (container) => container.setImage(this.#imageOf(node, index)));
+  }
+
+  #imageOf(node: string, index: VersionIndex): string {
+    return versionsOf(this.system, node)?.[index].image ?? this.#options.image;
+  }
+
   actions(node: string): NodeActions {
     return this.node(node).actions;
   }
@@ -329,7 +340,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
 
   #container(slot: NodeSlot, command: NodeCommand): ContainerNode {
     if (this.#clockFolder === undefined) throw new Error('the environment has not been started');
-    const { runId, image, spec, directory } = this.#options;
+    const { runId, spec, directory } = this.#options;
     const { id, hostPort, directAddress } = slot;
     const others = this.#slots.filter((other) => other.id !== id);
     return new ContainerNode({
@@ -340,7 +351,8 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
       directAddress,
       hasInfraContainer: this.#keepsNetwork,
       command,
-      image,
+      image: this.#imageOf(id, 0),
+      needsVolume: versionsOf(this.system, id) !== undefined,
       spec,
       isPodman: this.#options.engine === 'Podman',
       logging: this.#options.logging,

@@ -108,6 +108,17 @@ export class NativeClocks implements NodeClocks {
   }
 
   /**
+   * Call it when a stopped node gets another program. `prepare` then looks at the node again, because the new program
+   * may have other variables, or may not work with the library.
+   */
+  async forget(node: string): Promise<void> {
+    const clock = this.#clocks.get(node);
+    this.#clocks.delete(node);
+    clock?.drift?.abort();
+    await clock?.file.remove();
+  }
+
+  /**
    * Returns the command with libfaketime preloaded, or unchanged if the library cannot be used. Only the system's own
    * program loads the library.
    */

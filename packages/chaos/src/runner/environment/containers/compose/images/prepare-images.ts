@@ -25,7 +25,7 @@ export interface ImageConfig {
 /** The values of `pull_policy` with which Compose may pull an image that already exists locally. */
 const REFRESHING = /^(always|refresh|daily|weekly|every_)/;
 
-interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
+export interface ImageOptions extends BuildOptions, Pick<EnvironmentOptions, 'signal' | 'onWaiting'> {
   /** Runs a command of Compose on the model as it is now. */
   compose(args: readonly string[], options: ComposeCallOptions): Promise<unknown>;
 }
@@ -87,7 +87,7 @@ async function build(
   }
 }
 
-async function inspectOrPull(
+export async function inspectOrPull(
   name: string,
   { image = '', platform, pull_policy: policy = '' }: Service,
   options: ImageOptions,

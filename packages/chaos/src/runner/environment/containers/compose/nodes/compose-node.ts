@@ -113,8 +113,12 @@ export class ComposeNode implements EnvironmentNode {
     return await this.container.enqueue(() => this.#refresh());
   }
 
-  /** Keeps watching the container, since its restart policy may start it again. */
-  watch(): void {
+  /**
+   * Keeps watching the container, since its restart policy may start it again. `isNew`: it has never run, and waits for
+   * `restart`.
+   */
+  watch(isNew = false): void {
+    this.#isKilled ||= isNew;
     const { signal } = this.#closed;
     const follow = async (): Promise<void> => {
       while (!signal.aborted) {

@@ -11,7 +11,7 @@ export async function readServiceLog(
 ): Promise<string> {
   const id = project.firstReplicaOf(service);
   const container = (await project.containers()).find((each) => each.service === id);
-  // The stop saves the logs before it removes the containers.
-  if (container === undefined) return await readFile(logFileOf(id), 'utf8').catch(() => '');
-  return await readLogs(container.id);
+  // A container's output is saved before the container is removed, at a change of version or at the stop.
+  const saved = await readFile(logFileOf(id), 'utf8').catch(() => '');
+  return container === undefined ? saved : saved + (await readLogs(container.id));
 }
