@@ -1,38 +1,104 @@
-// Upgrades the nodes of a cluster from an older release to this checkout, one at a time, while clients write. The older
-// release must be one that docs/operating/upgrade.md allows for a rolling upgrade.
-// npx nx run tools:upgrade [--from DIRECTORY: a built checkout, instead of the last release]
+// Upgrades a cluster from an older release to this checkout in a chaos run, while clients write. The older release must
+// be one that docs/operating/upgrade.md allows for a rolling upgrade.
+// npx nx run tools:upgrade [--from DIRECTORY: a built checkout, instead of the last release] [--access-control]
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 
+import { defineTest } from '@seaworthy/chaos/runner';
 import { connect } from '@seaworthy/client';
 import { until } from '@seaworthy/test-support';
-import { inDirectory, startServers, stop, untilReady } from '@seaworthy/test-support/servers';
+import { inDirectory, secretFlags, startServers, status, stop } from '@seaworthy/test-support/servers';
 
 import { buildLastRelease } from '../release/last-release.mjs';
 
-const { values: flags } = parseArgs({ options: { from: { type: 'string' } } });
+const { values: flags } = parseArgs({
+  options: { from: { type: 'string' }, 'access-control': { type: 'boolean' } },
+});
 const HERE = fileURLToPath(new URL('../..', import.meta.url));
-const WRITERS = 4;
-const APPENDS_BETWEEN = 500;
+const KEYS = ['log 0', 'log 1', 'log 2', 'log 3'];
+const LOGIN = flags['access-control'] ? { user: 'root', password: 'the password of root' } : undefined;
 
-async function statusOf(endpoint) {
-  return await (await fetch(`http://${endpoint}/v1/status?hash=true`)).json();
+const addressOf = ({ host, ports }, name) => `${host}:${ports[name]}`;
+
+async function get(node, path, signal) {
+  const headers = LOGIN ? { authorization: `Basic ${btoa(`${LOGIN.user}:${LOGIN.password}`)}` } : {};
+  const response = await fetch(node.url + path, { headers, signal });
+  if (!response.ok) throw new Error(await response.text());
+  return response;
 }
 
-/** Appends one letter after the other to a key, until it is told to stop. */
-async function write(kv, key, load) {
-  while (!load.isOver) {
-    const began = performance.now();
-    await kv.append(key, 'x').then(
-      () => load.done++,
-      (error) => load.errors.push(error),
-    );
-    load.longestMs = Math.max(load.longestMs, performance.now() - began);
-    await pause(5);
-  }
+function accessFlags(directory) {
+  if (LOGIN === undefined) return [];
+  const file = join(directory, 'password');
+  writeFileSync(file, LOGIN.password);
+  return [...secretFlags(directory), '--root-password-file', file];
+}
+
+function systemOf(from, more) {
+  const commandOf = (checkout) => (node) => [
+    ...[process.execPath, resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js')],
+    ...['--node-id', node.id, '--data-dir', node.dataDir, '--cluster-id', 'upgrade', ...more],
+    ...['--listen-clients', addressOf(node, 'client'), '--listen-peers', addressOf(node, 'peer')],
+    ...['--cluster', node.nodes.map((peer) => `${peer.id}=${addressOf(peer, 'peer')}`).join(',')],
+  ];
+  return {
+    name: 'seaworthy-server',
+    ports: { client: 7400, peer: 7500 },
+    versions: [
+      { name: 'the older release', command: commandOf(from) },
+      { name: 'this checkout', command: commandOf(HERE) },
+    ],
+    async status(node, signal) {
+      const { role, term } = await (await get(node, '/v1/status', signal)).json();
+      return { isLeader: role === 'leader', term };
+    },
+  };
+}
+
+/** The client library knows all nodes and retries, so no append may fail while one node is away. */
+async function client(node, { nodes }) {
+  const kv = await connect({ endpoints: nodes.map((one) => addressOf(one, 'client')), timeoutMs: 10_000, ...LOGIN });
+  const operations = {
+    append: async ({ key }) => void (await kv.append(key, 'x')),
+    length: async ({ key }) => (await kv.get(key)).value.length,
+    increment: async ({ value }) => (await kv.increment('number', value)).value,
+    level: async (_, signal) => Number(/feature-level\D*(\d+)/.exec(await (await get(node, '/readyz?verbose', signal)).text())[1]),
+    async compare(_, signal) {
+      const areAlike = async () => {
+        const found = await Promise.all(nodes.map(async (one) => (await get(one, '/v1/status?hash=true', signal)).json()));
+        return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1;
+      };
+      return await until('all replicas to be alike', areAlike, { retryOnError: true });
+    },
+  };
+  return {
+    invoke: async (operation, signal) => ({ type: 'ok', value: await operations[operation.f](operation, signal) }),
+    close: () => kv.close(),
+  };
+}
+
+function workloadOf(level) {
+  return {
+    name: 'appends',
+    generator: ({ random }) => ({ f: 'append', key: random.pick(KEYS) }),
+    final: [{ f: 'increment', value: 5 }, ...KEYS.map((key) => ({ f: 'length', key })), { f: 'level' }, { f: 'compare' }],
+    reads: ['length', 'level', 'compare'],
+    refusals: {},
+    done: 'acknowledged',
+    checker(operations) {
+      const appends = Object.groupBy(operations.filter(({ f }) => f === 'append'), ({ key }) => key);
+      return operations.flatMap(({ f, key, type, result, error, index }) => {
+        const violation = (sentence) => [{ sentence, operations: [index] }];
+        if (type !== 'ok') return f === 'append' ? violation(`an append failed: ${error}`) : [];
+        const expected = { length: appends[key]?.length, increment: 5, level }[f] ?? result;
+        return result === expected ? [] : violation(`${f} returned ${result} instead of ${expected}`);
+      });
+    },
+  };
 }
 
 /** The highest feature level of a built checkout. */
@@ -41,66 +107,51 @@ async function featureLevelOf(checkout) {
   return (await import(pathToFileURL(module).href)).NEWEST_LEVEL;
 }
 
-async function checkOlderIsRefused(cluster, kv, from) {
+async function checkOlderIsRefused(directory, from) {
+  const cluster = await startServers(directory);
   const { endpoints, processes } = cluster;
+  const kv = await connect({ endpoints, timeoutMs: 10_000 });
+  // This write waits until the cluster has its feature level.
+  await kv.increment('number');
   await stop([processes[2]], 'SIGTERM');
   const older = cluster.restart(2, from);
   const hasEnded = () => older.exitCode !== null;
-  const answers = async () => hasEnded() || (await statusOf(endpoints[2]));
+  const answers = async () => hasEnded() || (await status(endpoints[2]));
   await until('the older release to answer or end', answers, { retryOnError: true });
   // The check is that nothing happens, so there is no condition to wait for.
   await pause(3_000);
   await kv.increment('number');
   assert.ok(
-    hasEnded() ? older.exitCode !== 0 : (await statusOf(endpoints[2])).leader === null,
+    hasEnded() ? older.exitCode !== 0 : (await status(endpoints[2])).leader === null,
     'the older release takes part in a cluster that it does not understand',
   );
   console.log(`a node of the older release ${hasEnded() ? `exits with ${older.exitCode}` : 'is refused'}`);
+  await kv.close();
+  await cluster.stop();
 }
 
 await inDirectory(undefined, async (directory) => {
   const from = flags.from ?? buildLastRelease(directory);
-  const cluster = await startServers(directory, { checkout: from });
-  const { endpoints, processes } = cluster;
-  const kv = await connect({ endpoints, timeoutMs: 10_000 });
-  const load = { isOver: false, done: 0, errors: [], longestMs: 0 };
-  const keys = Array.from({ length: WRITERS }, (_, number) => `log ${number}`);
-  const writers = Promise.all(keys.map((key) => write(kv, key, load)));
-  for (const position of processes.keys()) {
-    const before = load.done;
-    await until('appends between two replacements', () => load.done >= before + APPENDS_BETWEEN);
-    await stop([processes[position]], 'SIGTERM');
-    cluster.restart(position, HERE);
-    assert.ok(await untilReady(endpoints[position], processes), 'a server has exited');
-    console.log(`n${position + 1} replaced; ${load.done} appends, ${load.errors.length} failed`);
-  }
-  const { value } = await kv.increment('number', 5);
-  load.isOver = true;
-  await writers;
-  const stored = await Promise.all(keys.map(async (key) => (await kv.get(key)).value.length));
-  assert.deepEqual(load.errors, []);
-  assert.equal(
-    stored.reduce((sum, length) => sum + length, 0),
-    load.done,
-    'an append took effect twice, or not at all',
-  );
-  assert.equal(value, 5);
-  await until(
-    'all replicas to be alike',
-    async () => {
-      const found = await Promise.all(endpoints.map(statusOf));
-      return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1;
-    },
-    { retryOnError: true },
-  );
-  console.log(
-    `${load.done} appends, none failed, each once; the longest took ${load.longestMs.toFixed(0)} ms`,
-  );
-
   const [olderLevel, level] = await Promise.all([from, HERE].map(featureLevelOf));
   assert.ok(level >= olderLevel, `this checkout has feature level ${level}, the older one ${olderLevel}`);
-  if (olderLevel < level) await checkOlderIsRefused(cluster, kv, from);
+  const { history } = await defineTest({
+    name: 'upgrade',
+    system: systemOf(from, accessFlags(directory)),
+    client,
+    workload: workloadOf(level),
+    env: 'proxies',
+    nemesis: ['kill', 'pause'],
+    timeLimit: 14,
+    tolerates: 1,
+    concurrency: KEYS.length,
+    rate: 400,
+    minOperations: 1500,
+    operationTimeoutMs: 15_000,
+  }).verify({ store: join(HERE, 'store') });
+  const appends = Object.values(Object.groupBy(history.filter(({ f }) => f === 'append'), (event) => event.process));
+  const tookMs = appends.flatMap((events) => events.flatMap(({ type, time }, at) => (type === 'ok' ? (time - events[at - 1].time) / 1e6 : [])));
+  console.log(`${tookMs.length} appends, none failed, each once; the longest took ${Math.max(...tookMs).toFixed(0)} ms`);
+
+  if (olderLevel < level) await checkOlderIsRefused(directory, from);
   else console.log(`both releases have feature level ${level}, so the older one need not be refused`);
-  await kv.close();
-  await cluster.stop();
 });

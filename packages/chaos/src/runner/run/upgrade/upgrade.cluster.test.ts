@@ -6,6 +6,7 @@ import { afterAll, describe, expect, it } from 'vitest';
 
 import { defineTest } from '../../test-file/define-test.ts';
 import type { TestDefinition } from '../../test-file/test-definition.ts';
+import { workloads } from '../../workloads/workloads.ts';
 import { summarize } from '../output/summary.ts';
 import type { RunOutcome } from '../run-experiment.ts';
 import { analyzeFolder } from '../storing/analyze.ts';
@@ -50,7 +51,7 @@ describe.concurrent('a system with two versions', () => {
   });
 
   it('is invalid if the second version misreads the data of the first', async () => {
-    const { results } = await run('misreading', 'misreading');
+    const { results } = await run('misreading', 'misreading', { workload: workloads.set({ convergenceMs: 500 }) });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons.join()).toContain('after: n1 upgraded to misreading');
   });
