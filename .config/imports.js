@@ -100,6 +100,7 @@ export const LAYERS = {
     'runner/scripted',
     'runner/test-file',
     'runner/run',
+    'runner/run/upgrade',
     ['runner/run/shrink', 'runner/run/load', 'runner/run/monitoring'],
     ['runner/run/storing', 'runner/run/output', 'runner/run/setup'],
     'runner/report',

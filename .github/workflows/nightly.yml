@@ -153,6 +153,8 @@ jobs:
       - run: npm ci
       # A power loss needs root.
       - run: sudo --preserve-env=CI env "PATH=$PATH:/opt/mongodb/bin" npx nx run chaos:jepsen
+      # Two releases of etcd come from conda-forge.
+      - run: sudo --preserve-env=CI env "PATH=$PATH" npx vitest run --config .config/vitest.tiers.config.ts etcd-upgrade
       - run: sudo chown -R "$USER" store
         if: failure()
       - uses: actions/upload-artifact@v7

@@ -61,22 +61,32 @@ function systemOf(from, more) {
 
 /** The client library knows all nodes and retries, so no append may fail while one node is away. */
 async function client(node, { nodes }) {
-  const kv = await connect({ endpoints: nodes.map((one) => addressOf(one, 'client')), timeoutMs: 10_000, ...LOGIN });
+  const kv = await connect({
+    endpoints: nodes.map((one) => addressOf(one, 'client')),
+    timeoutMs: 10_000,
+    ...LOGIN,
+  });
   const operations = {
     append: async ({ key }) => void (await kv.append(key, 'x')),
     length: async ({ key }) => (await kv.get(key)).value.length,
     increment: async ({ value }) => (await kv.increment('number', value)).value,
-    level: async (_, signal) => Number(/feature-level\D*(\d+)/.exec(await (await get(node, '/readyz?verbose', signal)).text())[1]),
+    level: async (_, signal) =>
+      Number(/feature-level\D*(\d+)/.exec(await (await get(node, '/readyz?verbose', signal)).text())[1]),
     async compare(_, signal) {
       const areAlike = async () => {
-        const found = await Promise.all(nodes.map(async (one) => (await get(one, '/v1/status?hash=true', signal)).json()));
+        const found = await Promise.all(
+          nodes.map(async (one) => (await get(one, '/v1/status?hash=true', signal)).json()),
+        );
         return new Set(found.map(({ applied, stateHash }) => `${applied} ${stateHash}`)).size === 1;
       };
       return await until('all replicas to be alike', areAlike, { retryOnError: true });
     },
   };
   return {
-    invoke: async (operation, signal) => ({ type: 'ok', value: await operations[operation.f](operation, signal) }),
+    invoke: async (operation, signal) => ({
+      type: 'ok',
+      value: await operations[operation.f](operation, signal),
+    }),
     close: () => kv.close(),
   };
 }
@@ -85,12 +95,20 @@ function workloadOf(level) {
   return {
     name: 'appends',
     generator: ({ random }) => ({ f: 'append', key: random.pick(KEYS) }),
-    final: [{ f: 'increment', value: 5 }, ...KEYS.map((key) => ({ f: 'length', key })), { f: 'level' }, { f: 'compare' }],
+    final: [
+      { f: 'increment', value: 5 },
+      ...KEYS.map((key) => ({ f: 'length', key })),
+      { f: 'level' },
+      { f: 'compare' },
+    ],
     reads: ['length', 'level', 'compare'],
     refusals: {},
     done: 'acknowledged',
     checker(operations) {
-      const appends = Object.groupBy(operations.filter(({ f }) => f === 'append'), ({ key }) => key);
+      const appends = Object.groupBy(
+        operations.filter(({ f }) => f === 'append'),
+        ({ key }) => key,
+      );
       return operations.flatMap(({ f, key, type, result, error, index }) => {
         const violation = (sentence) => [{ sentence, operations: [index] }];
         if (type !== 'ok') return f === 'append' ? violation(`an append failed: ${error}`) : [];
@@ -148,9 +166,18 @@ await inDirectory(undefined, async (directory) => {
     minOperations: 1500,
     operationTimeoutMs: 15_000,
   }).verify({ store: join(HERE, 'store') });
-  const appends = Object.values(Object.groupBy(history.filter(({ f }) => f === 'append'), (event) => event.process));
-  const tookMs = appends.flatMap((events) => events.flatMap(({ type, time }, at) => (type === 'ok' ? (time - events[at - 1].time) / 1e6 : [])));
-  console.log(`${tookMs.length} appends, none failed, each once; the longest took ${Math.max(...tookMs).toFixed(0)} ms`);
+  const appends = Object.values(
+    Object.groupBy(
+      history.filter(({ f }) => f === 'append'),
+      (event) => event.process,
+    ),
+  );
+  const tookMs = appends.flatMap((events) =>
+    events.flatMap(({ type, time }, at) => (type === 'ok' ? (time - events[at - 1].time) / 1e6 : [])),
+  );
+  console.log(
+    `${tookMs.length} appends, none failed, each once; the longest took ${Math.max(...tookMs).toFixed(0)} ms`,
+  );
 
   if (olderLevel < level) await checkOlderIsRefused(directory, from);
   else console.log(`both releases have feature level ${level}, so the older one need not be refused`);

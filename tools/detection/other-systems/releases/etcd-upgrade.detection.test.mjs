@@ -11,18 +11,24 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { rangeOf, system } from './etcd-cluster.mjs';
 import { environmentWith } from './subjects.ts';
 
-
-
 function release(name) {
   const [folder] = environmentWith('conda-forge', `etcd=${name}`).PATH.split(delimiter);
   // Release 3.3 has no pre-vote.
-  const flags = (node) => system.command(node).slice(1).filter((flag) => flag !== '--pre-vote');
+  const flags = (node) =>
+    system
+      .command(node)
+      .slice(1)
+      .filter((flag) => flag !== '--pre-vote');
   return { name, command: (node) => [join(folder, 'etcd'), ...flags(node)] };
 }
 
 /** Release 3.3 serves its JSON gateway only as `/v3beta`, which 3.4 accepts too. */
 async function call(node, path, request, signal) {
-  const response = await fetch(`${node.url}/v3beta/${path}`, { method: 'POST', body: JSON.stringify(request), signal });
+  const response = await fetch(`${node.url}/v3beta/${path}`, {
+    method: 'POST',
+    body: JSON.stringify(request),
+    signal,
+  });
   if (!response.ok) throw new Error(await response.text());
   return await response.json();
 }
@@ -56,20 +62,27 @@ function upgradeTest() {
   });
 }
 
-describe.runIf(spawnSync('micromamba', ['--version']).status === 0)('etcd from 3.3 to 3.4', { timeout: 600_000 }, () => {
-  let store;
-  beforeAll(() => void (store = mkdtempSync(join(tmpdir(), 'seaworthy-etcd-upgrade-'))));
-  afterAll(() => rmSync(store, { recursive: true, force: true }));
+describe.runIf(spawnSync('micromamba', ['--version']).status === 0)(
+  'etcd from 3.3 to 3.4',
+  { timeout: 600_000 },
+  () => {
+    let store;
+    beforeAll(() => void (store = mkdtempSync(join(tmpdir(), 'seaworthy-etcd-upgrade-'))));
+    afterAll(() => rmSync(store, { recursive: true, force: true }));
 
-  it('survives the upgrade', async () => {
-    const { results } = await upgradeTest().verify({ store });
-    for (const node of ['n1', 'n2', 'n3'])
-      expect(results.versions.flatMap((period) => (period.node === node ? period.version : []))).toEqual(['3.3.15', '3.4.16']);
-  });
+    it('survives the upgrade', async () => {
+      const { results } = await upgradeTest().verify({ store });
+      for (const node of ['n1', 'n2', 'n3'])
+        expect(results.versions.flatMap((period) => (period.node === node ? period.version : []))).toEqual([
+          '3.3.15',
+          '3.4.16',
+        ]);
+    });
 
-  it('cannot be rolled back', async () => {
-    const { results } = await upgradeTest().with({ rollback: true }).run({ store });
-    expect(results.verdict).toBe('invalid');
-    expect(results.reasons.join('\n')).toMatch(/upgrade: n\d did not come up on version 3\.3\.15/);
-  });
-});
+    it('cannot be rolled back', async () => {
+      const { results } = await upgradeTest().with({ rollback: true }).run({ store });
+      expect(results.verdict).toBe('invalid');
+      expect(results.reasons.join('\n')).toMatch(/upgrade: n\d did not come up on version 3\.3\.15/);
+    });
+  },
+);

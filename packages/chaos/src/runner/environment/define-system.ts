@@ -175,7 +175,9 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   };
   const kinds = names.length > 0 ? names : [''];
   const hasCommand = (role: string): boolean =>
- [ownerOf(own, role, 'command'), ...(describedVersionsOf(own, role) ?? [])].some((one) => one.command !== undefined);
+    [ownerOf(own, role, 'command'), ...(describedVersionsOf(own, role) ?? [])].some(
+      (one) => one.command !== undefined,
+    );
   const isPortless = (role = ''): boolean =>
     roles[role]?.ports === null || (hasCommand(role) && portsOf(role) === undefined);
   if (kinds.some(hasCommand) && !kinds.some(portsOf))

@@ -4,6 +4,7 @@ import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
 import { functionSchema } from '../../util/parse-definition.ts';
+import type { Environment } from './environment.ts';
 import type { NodeCommand, NodeContext, SystemUnderTest, Version, VersionIndex } from './system.ts';
 
 const version = z.strictObject({
@@ -24,6 +25,13 @@ export const versionsSchema = z
 /** Undefined for a node that keeps its program. A replica of a compose service is asked for by its service. */
 export function versionsOf(system: SystemUnderTest, node: string): SystemUnderTest['versions'] {
   return system.versionsOf === undefined ? system.versions : system.versionsOf(node);
+}
+
+/** The nodes whose version a run changes. */
+export function versionedNodes({ system, nodes }: Pick<Environment, 'system' | 'nodes'>): string[] {
+  return nodes
+    .filter(({ id, service = id }) => versionsOf(system, service) !== undefined)
+    .map(({ id }) => id);
 }
 
 /**

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { ChaosError, messageOf } from '../../errors.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import type { Environment } from '../environment/environment.ts';
+import { versionedNodes } from '../environment/versions.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { hasReason, type Reason } from '../history/reason.ts';
 import type { Recorder } from '../history/recorder.ts';
@@ -24,7 +25,6 @@ import type { Experiment } from './setup/experiment.ts';
 import { untilView } from './setup/until-view.ts';
 import type { RunFolder } from './storing/run-folder.ts';
 import { warnOfUnprovedFaults } from './unproved-faults.ts';
-import { versionedNodes } from './upgrade/check-upgrade.ts';
 import { RollingUpgrade } from './upgrade/rolling-upgrade.ts';
 
 interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'recoveryMs' | 'idleMs'> {

@@ -24,6 +24,7 @@
 //   the leader, and `crash-monitor.ts` records exits that the runner did not cause.
 // - `load/` drives the clients. Its introduction is in `workload-runner.ts`.
 // - `nemesis-driver.ts` tells the nemesis to plan and inject the faults, and stops it when the time is up.
+// - `upgrade/` changes the versions of the nodes between the faults, if the system names two.
 // - `live-check.ts` feeds the checkers during the run, and `final-reads.ts` starts the last operations.
 // - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an _aid_ caused its failure. The aids are the
 //   special disk and clock that the runner gives a node so that it can inject faults there.

@@ -30,7 +30,14 @@ import { settleAll } from '../controls/network/settle-all.ts';
 import type { TrafficControl } from '../controls/network/traffic.ts';
 import { setUpNode } from '../node-actions.ts';
 import { clientUrlOf, locationAt, nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
-import type { NodeActions, NodeCommand, NodeContext, NodeLocation, SystemUnderTest, VersionIndex } from '../system.ts';
+import type {
+  NodeActions,
+  NodeCommand,
+  NodeContext,
+  NodeLocation,
+  SystemUnderTest,
+  VersionIndex,
+} from '../system.ts';
 import { NodeVersions, requireVersionsAs } from '../versions.ts';
 import { findSecondNetwork, type Machine } from './second-network.ts';
 import { SshNode } from './ssh-node.ts';
@@ -173,7 +180,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await settleAll(this.#nodes.map(({ id }) => this.disks.create(id)));
     await settleAll(this.#nodes.map((node) => node.makeFiles(this.disks.dataDir(node.id))));
     for (const node of this.#nodes)
- await this.#versions.checkPrograms(this.#contextOf(node), (command) => node.hasProgram(command));
+      await this.#versions.checkPrograms(this.#contextOf(node), (command) => node.hasProgram(command));
     void this.#followLogs();
     if (this.system.setUp === undefined) await settleAll(this.#nodes.map(({ id }) => this.restart(id)));
     else for (const node of this.#nodes) await this.#setUpAndStart(node);

@@ -1,11 +1,11 @@
 import { definedOf } from '../../../util/defined-of.ts';
 import type { Environment } from '../../environment/environment.ts';
+import { versionedNodes } from '../../environment/versions.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { DEFAULT_READS } from '../../history/writes.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { builtInOptions, declaresRefusals, hasOwnGenerator } from '../../workloads/built-in.ts';
 import type { Workload } from '../../workloads/workload.ts';
-import { versionedNodes } from '../upgrade/check-upgrade.ts';
 import type { Experiment } from './experiment.ts';
 
 /** The contents of the first note of a history. With it, the verdict can be derived from nothing but the history. */
@@ -32,7 +32,9 @@ export function describeRun(
     ...(spared.length > 0 && { spared: spared.map(({ id }) => id) }),
     ...definedOf({ tolerates, availability, stricterThan, depth }),
     ...(depth !== undefined && !choosesDuration && { isTimeLimited: true }),
-    ...(versionedNodes(environment).length > 0 && { upgrade: experiment.rollback === true ? 'and back' : 'one way' }),
+    ...(versionedNodes(environment).length > 0 && {
+      upgrade: experiment.rollback === true ? 'and back' : 'one way',
+    }),
     demandsService: true,
     leadership: environment.system.leadership ?? 'elected',
     electionTimeoutMs: environment.system.electionTimeoutMs,

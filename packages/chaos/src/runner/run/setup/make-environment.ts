@@ -4,8 +4,8 @@ import type { Outline } from '../../nemesis/interface/nemesis.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { servicesOf } from '../../nemesis/planning/services-of.ts';
 import { resolveWorkload } from '../../workloads/resolve-workload.ts';
-import { checkUpgrade } from '../upgrade/check-upgrade.ts';
 import { checkEnvironment } from './check-experiment.ts';
+import { checkUpgrade } from './check-upgrade.ts';
 import type { Experiment } from './experiment.ts';
 import { requireDoneOfApplication } from './require-done.ts';
 

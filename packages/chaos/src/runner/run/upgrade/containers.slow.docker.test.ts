@@ -22,7 +22,9 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
   let store: string;
 
   const run = (changes: Partial<TestDefinition>): Promise<RunOutcome> =>
-    defineTest({ client, workload: 'set', tolerates: 0, rate: 40, seed: 1, timeLimit: 15, ...changes }).run({ store });
+    defineTest({ client, workload: 'set', tolerates: 0, rate: 40, seed: 1, timeLimit: 15, ...changes }).run({
+      store,
+    });
 
   beforeAll(async () => {
     store = mkdtempSync(join(tmpdir(), 'seaworthy-versions-'));
@@ -30,7 +32,12 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
     const base = (await baseImage()) ?? 'node:26-bookworm-slim';
     for (const name of RELEASES) {
       // The images declare no volume, so the data survives only if the runner or the compose file provides one.
-      const steps = [`FROM ${base}`, 'COPY server.mjs /', 'RUN mkdir /data', `ENV DATA=/data RELEASE=${name}`];
+      const steps = [
+        `FROM ${base}`,
+        'COPY server.mjs /',
+        'RUN mkdir /data',
+        `ENV DATA=/data RELEASE=${name}`,
+      ];
       writeFileSync(join(store, 'Dockerfile'), steps.join('\n'));
       await docker(['build', '--quiet', '--tag', version(name).image, store], { timeoutMs: 600_000 });
     }
@@ -55,14 +62,22 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
     });
 
     it.each(['kill', 'power-loss'])('keep the data, and the version after a %s', async (fault) => {
-      const outcome = await run({ system: systemOf('new'), env: 'docker', nodes: 1, nemesis: [fault], rollback: true });
+      const outcome = await run({
+        system: systemOf('new'),
+        env: 'docker',
+        nodes: 1,
+        nemesis: [fault],
+        rollback: true,
+      });
       expect(outcome.results.reasons).toEqual([]);
       expect(releasesIn(outcome, 'n1').join()).toMatch(/^old,new(,new)+,old$/);
     });
 
     it('must exist before the run', async () => {
       // The name is invalid, so that the engine asks no registry.
-      await expect(run({ system: systemOf('NO SUCH'), env: 'docker' })).rejects.toThrow(/of the version NO SUCH is not/);
+      await expect(run({ system: systemOf('NO SUCH'), env: 'docker' })).rejects.toThrow(
+        /of the version NO SUCH is not/,
+      );
     });
   });
 
@@ -81,7 +96,13 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
       writeFileSync(compose, JSON.stringify({ services, volumes: { data: {} } }));
       return {
         compose,
-        system: { name: 'shop', roles: { db: { versions: [version('old'), second] }, app: { versions: [version('old'), { name: 'new' }] } } },
+        system: {
+          name: 'shop',
+          roles: {
+            db: { versions: [version('old'), second] },
+            app: { versions: [version('old'), { name: 'new' }] },
+          },
+        },
         nodes: { db: ['db'], app: ['app'] },
         clientRoles: ['app'],
       };
@@ -99,7 +120,11 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
     });
 
     it('make the run invalid if a service does not come up', async () => {
-      const { results } = await run({ ...composeTest(version('refusing')), nemesis: [], startTimeoutMs: 10_000 });
+      const { results } = await run({
+        ...composeTest(version('refusing')),
+        nemesis: [],
+        startTimeoutMs: 10_000,
+      });
       expect(results.verdict).toBe('invalid');
       expect(results.reasons[0]).toMatch(/^upgrade: db did not come up on version refusing/);
     });

@@ -16,7 +16,7 @@ import { SeededRandom } from '@seaworthy/core/internal';
 import { pauseFor } from '../../../util/pause-for.ts';
 import type { Environment } from '../../environment/environment.ts';
 import type { VersionIndex } from '../../environment/system.ts';
-import { versionsOf } from '../../environment/versions.ts';
+import { versionedNodes, versionsOf } from '../../environment/versions.ts';
 import type { NodeVersion } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { versionChange } from '../../nemesis/faults/process/version-change.ts';
@@ -28,7 +28,6 @@ import { shuffle } from '../../nemesis/interface/shuffle.ts';
 import { playPlan } from '../../nemesis/playing/play-plan.ts';
 import { awaitNodes } from '../monitoring/await-nodes.ts';
 import type { Experiment } from '../setup/experiment.ts';
-import { versionedNodes } from './check-upgrade.ts';
 import { listFaultStages, withStages } from './stages.ts';
 
 /** The clients work for this long before the first step, so that the first version has stored something. */
@@ -135,7 +134,8 @@ export class RollingUpgrade {
     if (this.#rollsBack && this.#pending().length === 0) this.#target = 0;
     const pending = this.#pending();
     if (this.#target === 0) return [...this.#upgraded].findLast((node) => pending.includes(node));
-    const roleOf = (node: string | undefined): string | undefined => nodes.find(({ id }) => id === node)?.role;
+    const roleOf = (node: string | undefined): string | undefined =>
+      nodes.find(({ id }) => id === node)?.role;
     const peers = shuffle(
       pending.filter((node) => roleOf(node) === roleOf(pending[0])),
       this.#random,
@@ -150,7 +150,8 @@ export class RollingUpgrade {
     // As a careful operator would, the run stops no node while another is down. That also keeps a node which an earlier
     // fault has broken from being blamed on its new version.
     const absence = await this.#awaitUp(undefined, run, signal);
-    if (absence !== undefined) run.report('not_recovered', `no version was changed any more, because ${absence}`);
+    if (absence !== undefined)
+      run.report('not_recovered', `the changes of version were halted, because ${absence}`);
     this.#isHalted = absence !== undefined || !(await this.#play(node, context));
     if (this.#isHalted) return false;
     await pauseFor(run.policy.keepsMajority === undefined ? SETTLE_MS : COPY_MS, signal);
@@ -175,7 +176,9 @@ export class RollingUpgrade {
       awaitNode: async () => {
         const absence = await this.#awaitUp(node, run, signal);
         // A node may exit at its next start because a fault has damaged its files.
-        const isExcused = run.view.notes.some((one) => one.kind === 'exit' && one.node === node && one.time > at);
+        const isExcused = run.view.notes.some(
+          (one) => one.kind === 'exit' && one.node === node && one.time > at,
+        );
         if (absence !== undefined && !isExcused) {
           const description = `${node} did not come up on version ${name}: ${absence}`;
           recorder.note({ kind: 'failed-version', node, description, at });
@@ -191,7 +194,10 @@ export class RollingUpgrade {
       callTimeoutMs,
       sink: recorder,
       faults: [fault],
-      plan: { faults: [{ id, startMs: 0, stopMs: 1, action: { kind: fault.name }, need: 'required' }], named: [] },
+      plan: {
+        faults: [{ id, startMs: 0, stopMs: 1, action: { kind: fault.name }, need: 'required' }],
+        named: [],
+      },
       elapsedMs: () => (recorder.now() - at) / 1e6,
       run: {
         ...run,
@@ -212,8 +218,10 @@ export class RollingUpgrade {
     const nodes = environment.nodes.filter(({ id }) => only === undefined || id === only);
     const waiting = awaitNodes(environment, run.recoveryMs, signal, nodes, nowMs);
     const [absent] = await run.during(`${only ?? 'the nodes'} to answer`, run.recoveryMs, waiting);
-    if (absent !== undefined) return only === undefined ? `${absent.node} is down: ${absent.why}` : absent.why;
-    if (only === undefined || (await awaitHealth(environment, only, signal, run.recoveryMs))) return undefined;
+    if (absent !== undefined)
+      return only === undefined ? `${absent.node} is down: ${absent.why}` : absent.why;
+    if (only === undefined || (await awaitHealth(environment, only, signal, run.recoveryMs)))
+      return undefined;
     return signal.aborted ? undefined : 'its health check does not pass';
   }
 

@@ -51,7 +51,9 @@ describe.concurrent('a system with two versions', () => {
   });
 
   it('is invalid if the second version misreads the data of the first', async () => {
-    const { results } = await run('misreading', 'misreading', { workload: workloads.set({ convergenceMs: 500 }) });
+    const { results } = await run('misreading', 'misreading', {
+      workload: workloads.set({ convergenceMs: 500 }),
+    });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons.join()).toContain('after: n1 upgraded to misreading');
   });
@@ -86,7 +88,9 @@ describe('a run is refused', () => {
 
   it('for a rollback without versions', async () => {
     const plain = { name: 'plain', ports: { http: 8080 }, command: () => ['true'] };
-    await expect(run('refused', 'new', { system: plain, rollback: true })).rejects.toThrow(/^rollback: requires/);
+    await expect(run('refused', 'new', { system: plain, rollback: true })).rejects.toThrow(
+      /^rollback: requires/,
+    );
   });
 
   it('if no role has the versions', async () => {

@@ -273,7 +273,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     const [containers, holders] = await Promise.all([this.#project.containers(), this.#project.holders()]);
     const node = await this.#createNode(id, containers, holders);
     this.#nodes = this.#nodes.map((one) => (one === former ? node : one));
-    this.#running = this.#running.map((one) => (one.service === id ? { ...one, id: node.container.name } : one));
+    this.#running = this.#running.map((one) =>
+      one.service === id ? { ...one, id: node.container.name } : one,
+    );
     if (this.#ports.get(id)?.named.length === 0) node.giveUpPort();
     await this.network.attach([node.host]);
     node.watch(true);

@@ -269,7 +269,14 @@ export class ComposeProject {
     if (image === undefined) throw new RangeError(`expected a service that has versions, found ${id}`);
     this.model.services[id] = { ...this.model.services[id], image };
     const model = joinHolders(this.model, await this.holders(), this.#options.isPodman);
-    await this.#compose(this.#name, model, ['up', '--no-start', '--no-deps', '--no-build', '--force-recreate', id]);
+    await this.#compose(this.#name, model, [
+      'up',
+      '--no-start',
+      '--no-deps',
+      '--no-build',
+      '--force-recreate',
+      id,
+    ]);
   }
 
   async #copyFolders(signal: AbortSignal): Promise<void> {

@@ -25,7 +25,13 @@ interface ChangeState extends FaultState {
  * The fault that stops a node gracefully, and starts it on its old data with another version. No plan draws it, since
  * the run decides when a node is due.
  */
-export function versionChange({ node, index, name, onSet, awaitNode }: VersionStep): Fault<object, ChangeState> {
+export function versionChange({
+  node,
+  index,
+  name,
+  onSet,
+  awaitNode,
+}: VersionStep): Fault<object, ChangeState> {
   const start = async (state: ChangeState, context: FaultContext): Promise<void> => {
     const { environment, signal } = context;
     context.begins();

@@ -1,19 +1,17 @@
 import { ChaosError } from '../../../errors.ts';
 import type { Environment } from '../../environment/environment.ts';
-import { versionsOf } from '../../environment/versions.ts';
-import type { Experiment } from '../setup/experiment.ts';
-
-/** The nodes whose version a run changes. */
-export function versionedNodes({ system, nodes }: Pick<Environment, 'system' | 'nodes'>): string[] {
-  return nodes.filter(({ id, service = id }) => versionsOf(system, service) !== undefined).map(({ id }) => id);
-}
+import { versionedNodes } from '../../environment/versions.ts';
+import type { Experiment } from './experiment.ts';
 
 /** Throws `bad_arguments` if the run could not perform the upgrade or the rollback that the test asks for. */
 export function checkUpgrade({ rollback }: Experiment, environment: Environment): void {
   const { system, name } = environment;
   if (versionedNodes(environment).length > 0) {
     if (environment.setVersion === undefined || environment.shutDown === undefined)
-      throw new ChaosError('bad_arguments', `versions: the environment ${name} cannot change a node's version`);
+      throw new ChaosError(
+        'bad_arguments',
+        `versions: the environment ${name} cannot change a node's version`,
+      );
   } else if (system.versions !== undefined)
     throw new ChaosError(
       'bad_arguments',
