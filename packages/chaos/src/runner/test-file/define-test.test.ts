@@ -135,6 +135,7 @@ describe('a test', () => {
       overlap: true,
       thorough: true,
       rate: true,
+      rollback: true,
       concurrency: true,
       seed: true,
       keys: true,

@@ -7,7 +7,7 @@
 // injects, and after which it waits for the system to recover.
 //
 // Two invariants hold. No step is taken while another fault is in force, so a node that does not come up has no excuse.
-// No fault begins while all of several nodes have the same version.
+// With several nodes, the last step comes after the last fault, so that the faults meet both versions.
 //
 // `stages.ts` says which faults belong between which steps. `../../view/versions.ts` reads the notes that this file
 // writes, and `../../verdict/rules/upgrade.ts` judges them.
@@ -94,7 +94,11 @@ export class RollingUpgrade {
     const stage = this.#stageOfFault.get(fault) ?? 0;
     // A change of members may have left fewer nodes than the plan knew. The last node then waits for `finish`.
     const isLast = (): boolean => this.#pending().length <= 1 && (!this.#rollsBack || this.#target === 0);
-    const isUniform = (): boolean => this.#pending().length === 0 && this.#upgraded.size > 1;
+    // It may also have replaced the only node of one version.
+    const isUniform = (): boolean => {
+      const nodes = versionedNodes(this.#parts.environment);
+      return nodes.length > 1 && [0, nodes.length].includes(this.#pending().length);
+    };
     while (!isLast() && (this.#stage < stage || isUniform())) if (!(await this.#step(context))) return false;
     return !this.#isHalted;
   }
