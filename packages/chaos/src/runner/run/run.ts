@@ -24,6 +24,7 @@
 //   the leader, and `crash-monitor.ts` records exits that the runner did not cause.
 // - `load/` drives the clients. Its introduction is in `workload-runner.ts`.
 // - `nemesis-driver.ts` tells the nemesis to plan and inject the faults, and stops it when the time is up.
+// - `upgrade/` changes the versions of the nodes between the faults, if the system names two.
 // - `live-check.ts` feeds the checkers during the run, and `final-reads.ts` starts the last operations.
 // - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an _aid_ caused its failure. The aids are the
 //   special disk and clock that the runner gives a node so that it can inject faults there.
@@ -196,6 +197,8 @@ export class Run {
     this.recorder.subscribe((event) => {
       // The runner has already waited longer for the stalled work than the rest of the run would, so it stops here.
       if (noteOf(event)?.kind === 'stall') this.#stop();
+      // The rest of the run would only wait for the node that did not come up.
+      if (noteOf(event)?.kind === 'failed-version') this.#stop();
     });
     this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
     const stop = (this.#interrupted = firstAbort([parts.signal, ...this.#failures], this.#over.signal));
@@ -321,6 +324,7 @@ export class Run {
     });
     await this.faults.preflight();
     await unlessAborted(environment.start(), this.#interrupted);
+    this.faults.upgrade?.noteVersions();
     this.awaits('the nodes to answer');
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);

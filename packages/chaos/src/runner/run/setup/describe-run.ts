@@ -1,5 +1,6 @@
 import { definedOf } from '../../../util/defined-of.ts';
 import type { Environment } from '../../environment/environment.ts';
+import { versionedNodes } from '../../environment/versions.ts';
 import type { RunStart } from '../../history/run-notes.ts';
 import { DEFAULT_READS } from '../../history/writes.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
@@ -32,6 +33,9 @@ export function describeRun(
     ...definedOf({ tolerates, availability, stricterThan, depth }),
     ...(depth !== undefined && !choosesDuration && { isTimeLimited: true }),
     ...(isBrief && { isBrief }),
+    ...(versionedNodes(environment).length > 0 && {
+      upgrade: experiment.rollback === true ? 'and back' : 'one way',
+    }),
     demandsService: true,
     leadership: environment.system.leadership ?? 'elected',
     electionTimeoutMs: environment.system.electionTimeoutMs,
