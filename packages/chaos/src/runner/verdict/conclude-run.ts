@@ -48,7 +48,7 @@ import {
 } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
 import { assumptionOfTolerance, remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
-import { findCrashes, withStrikes } from './rules/crashes.ts';
+import { findCrashes, remarkOnClockGuard, withStrikes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
 import { judgeRules } from './rules/judge-rules.ts';
 import { assumptionOfRefusals, remarkOnOperator } from './rules/liveness.ts';
@@ -159,6 +159,7 @@ export function concludeRun(findings: RunFindings): Results {
       ...remarkOnRate(view),
       ...remarkOnShutdowns(view),
       ...remarkOnCrashes(view, reports),
+      ...remarkOnClockGuard(view),
       ...remarkOnDurability(view, ofData),
     ],
     survival: describeSurvival(view, isSafe, ofData),

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { pauseFor } from '../../../util/pause-for.ts';
 import { useVirtualTime } from '../../../util/virtual-time/use-virtual-time.test.support.ts';
 import type { Client } from '../../clients/connection.ts';
+import type { NodeExit } from '../../environment/environment.ts';
 import { makeNemesis, nemesis } from '../../nemesis/make-nemesis.ts';
 import { MemoryStore } from '../testing/memory-store.test.support.ts';
 import { Cluster, run } from '../testing/scripted-cluster.test.support.ts';
@@ -93,4 +94,28 @@ it('a default run finds a node that discards its data when it starts with a wron
     };
   };
   expect((await run({ setUp })).results.verdict).toBe('invalid');
+});
+
+describe('a node that exits by design when it starts with a wrong clock', () => {
+  const setUp = (cluster: Cluster): void => {
+    const restart = cluster.restart.bind(cluster);
+    let onExit: (exit: NodeExit) => void;
+    Object.assign(cluster, { watchExits: (listener: typeof onExit) => (onExit = listener) });
+    cluster.restart = async (node) => {
+      const refuses = cluster.down.has(node) && cluster.skewed.has(node);
+      await restart(node);
+      if (refuses) onExit({ node, description: `${node} exited with code 1`, exitCode: 1 });
+    };
+  };
+
+  it('makes a default run invalid, and the summary has the line to add', async () => {
+    const { results } = await run({ setUp });
+    expect(results.verdict).toBe('invalid');
+    expect(results.remarks.join()).toContain("nemesis({ except: ['sequence-clock-restarts'] })");
+  });
+
+  it('passes with that line', async () => {
+    const { results } = await run({ setUp }, { nemesis: nemesis({ except: ['sequence-clock-restarts'] }) });
+    expect(results.verdict).toBe('valid');
+  });
 });

@@ -1,6 +1,8 @@
 import { formatDuration } from '../../../util/temporal.ts';
 import type { CheckerResult } from '../../checkers/checker.ts';
 import { withError } from '../../environment/process/exits/log-tail.ts';
+import { hasEffect } from '../../history/fault-record.ts';
+import { startOfInjection } from '../../history/start-of-injection.ts';
 import type { FaultWindow } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { Crash } from '../results.ts';
@@ -50,6 +52,25 @@ export function quoteCrash({ log }: Crash): readonly string[] {
 export function judgeCrashes(view: RunView): CheckerResult {
   const crashes = findCrashes(view).filter(({ isAtStart }) => !isAtStart);
   return resultOf(crashes.map(describeCrash));
+}
+
+/** Some systems protect their data by exiting when they notice that their clock is wrong. Only the user knows that. */
+export function remarkOnClockGuard(view: RunView): string[] {
+  const crash = findCrashes(view).find(({ isAtStart }) => !isAtStart);
+  if (crash === undefined || view.run?.depth === undefined || view.run.waived.includes('crashes')) return [];
+  const fault = view.faults.all.findLast(
+    (one) =>
+      hasEffect(one, 'moves-clocks') &&
+      startOfInjection(one) <= crash.time &&
+      crash.time <= (one.to ?? Infinity),
+  );
+  if (fault === undefined) return [];
+  const [when, excluded] = hasEffect(fault, 'restarts-with-skew')
+    ? ['starts with a wrong clock', fault.kind]
+    : ['has a wrong clock', 'clock'];
+  return [
+    `${crash.node} exited during a clock fault. If a node exits by design when it ${when}, give the test \`nemesis: nemesis({ except: ['${excluded}'] })\`. Import \`nemesis\` from @seaworthy/chaos/runner.`,
+  ];
 }
 
 export function judgeProtocol(view: RunView): CheckerResult | undefined {
