@@ -17,6 +17,7 @@
  * stop.
  * - `fault_unsupported`: this fault cannot be injected here.
  * - `fault_refused`: the system under test rejected the change as unsafe or ill-timed.
+ * - `assertion_failed`: a node of `startSystem` logged a forbidden line, or failed an assertion in its code.
  * - `simulation_failed`: `simulate` found a mistake in a state machine or its clients.
  */
 export type ChaosErrorCode =
@@ -33,6 +34,7 @@ export type ChaosErrorCode =
   | 'environment_failed'
   | 'fault_unsupported'
   | 'fault_refused'
+  | 'assertion_failed'
   | 'simulation_failed';
 
 const RETRYABLE: ReadonlySet<ChaosErrorCode> = new Set<ChaosErrorCode>(['no_leader']);

@@ -48,6 +48,7 @@ export type {
   PlanContext,
   TargetPlan,
 } from './nemesis/interface/fault.ts';
+export type { LogPatterns } from './environment/logs/log-patterns.ts';
 export * as faults from './nemesis/faults/factories.ts';
 export type { JitterOptions } from './nemesis/faults/network/jitter.ts';
 export type { LatencyOptions } from './nemesis/faults/network/latency.ts';

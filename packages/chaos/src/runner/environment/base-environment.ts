@@ -19,6 +19,7 @@ import type {
   Shutdown,
 } from './environment.ts';
 import { knownNode } from './known-node.ts';
+import { SdkOutput, type SdkListener } from './logs/sdk-output.ts';
 import { ExitReporter } from './process/exits/exit-reporter.ts';
 
 interface CuttableNetwork {
@@ -37,6 +38,7 @@ export abstract class BaseEnvironment<Node extends EnvironmentNode> {
   /** Whether the nodes can be paused. */
   protected readonly pauses: Capability = AVAILABLE;
   protected readonly exits: ExitReporter = new ExitReporter();
+  protected readonly sdkOutput: SdkOutput = new SdkOutput();
   readonly #stopped = new AbortController();
   #stopping: Promise<void> | undefined;
   #allowExit: (() => void) | undefined;
@@ -59,8 +61,16 @@ export abstract class BaseEnvironment<Node extends EnvironmentNode> {
    */
   async stop(): Promise<void> {
     this.#stopped.abort(new ChaosError('environment_failed', 'the environment was stopped'));
-    if (this.#stopping === undefined) await (this.#stopping = this.stopNodes().finally(() => this.unref()));
+    if (this.#stopping === undefined) await (this.#stopping = this.#stop());
     else await this.#stopping.catch(() => undefined);
+  }
+
+  async #stop(): Promise<void> {
+    try {
+      await this.stopNodes();
+    } finally {
+      await this.sdkOutput.close().finally(() => this.unref());
+    }
   }
 
   unref(): void {
@@ -69,6 +79,10 @@ export abstract class BaseEnvironment<Node extends EnvironmentNode> {
 
   watchExits(listener: (exit: NodeExit) => void): void {
     this.exits.watch(listener);
+  }
+
+  watchSdkOutput(listener: SdkListener): void {
+    this.sdkOutput.listener = listener;
   }
 
   capability(fault: FaultClass, node?: string): Capability {

@@ -91,6 +91,7 @@ const systemSchema = z.strictObject({
   setUp: OPTIONAL.function,
   user: OPTIONAL.text,
   requires: OPTIONAL.object,
+  logs: OPTIONAL.object,
 } satisfies FieldsOf<ChooseEnvironmentOptions['system']>);
 
 const containerSchema = z.strictObject({

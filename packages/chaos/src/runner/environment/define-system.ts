@@ -10,6 +10,7 @@ import { functionSchema, parseDefinition } from '../../util/parse-definition.ts'
 import { describeUnknown } from '../../util/unknown-names.ts';
 import { endpointOf, type Endpoint } from './endpoint.ts';
 import type { NodeAddress } from './environment.ts';
+import { checkLogPatterns, type LogPatterns } from './logs/log-patterns.ts';
 import { STOP_SIGNALS, type StopSettings } from './stop-settings.ts';
 import type {
   Leadership,
@@ -93,6 +94,8 @@ export interface SystemDescription<Port extends string = string>
   readonly user?: string;
   /** The programs that must be installed, each with the command that installs it. */
   readonly requires?: Readonly<Record<string, string>>;
+  /** The lines that no node may log, and those that some node should log. */
+  readonly logs?: LogPatterns;
   /** Set this if nodes tell each other their addresses. A run behind proxies is then refused before a node starts. */
   readonly needsOwnAddress?: boolean;
   /**
@@ -145,6 +148,7 @@ const schema = roleSchema.extend({
   leadership: z.enum(['elected', 'fixed', 'none']).optional(),
   user: z.string().min(1).optional(),
   requires: z.record(z.string(), z.string()).default({}),
+  logs: z.unknown().optional(),
   needsOwnAddress: z.boolean().optional(),
   runtime: z.enum(['node', 'native']).default('native'),
   clocks: z.enum(['wall', 'wall-and-monotonic']).optional(),
@@ -158,6 +162,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
   const own = definition as SystemDescription;
   const parsed = parseDefinition('system', schema, own);
   const { name, user, requires, runtime, electionTimeoutMs, roles } = parsed;
+  checkLogPatterns(own.logs);
   const names = Object.keys(roles);
   const portsOf = (role = ''): SystemUnderTest['ports'] => {
     const ports = roles[role]?.ports === null ? {} : (roles[role]?.ports ?? parsed.ports ?? {});
@@ -197,6 +202,7 @@ export function defineSystem<Port extends string>(definition: SystemDescription<
     hasStatus,
     ...(ports && { ports }),
     ...(user === undefined ? {} : { user }),
+    ...(own.logs && { logs: own.logs }),
     ...(own.form && { form: own.form.bind(own) }),
     requires: Object.entries(requires).map(([program, install]): Requirement => ({ program, install })),
     ...startersOf(own, new Map()),

@@ -8,6 +8,10 @@ export function emptiedLine(node: string): string {
   return `${JSON.stringify({ time: Date.now(), node, msg: 'emptied' })}\n`;
 }
 
+export function isEmptiedLine(line: string): boolean {
+  return line.endsWith('"emptied"}') && /^\{"time":\d+,"node":"[^"]*","msg":"emptied"\}$/.test(line);
+}
+
 /** The number of files in a folder and all of its subfolders, or 0 if the folder does not exist. */
 export async function countFiles(folder: string): Promise<number> {
   try {

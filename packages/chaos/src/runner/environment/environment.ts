@@ -8,6 +8,7 @@ import type { Disks } from './controls/disk/disks.ts';
 import type { ClientLinks } from './controls/network/client-link.ts';
 import type { LinkRules } from './controls/network/link-rules.ts';
 import type { TrafficControl } from './controls/network/traffic.ts';
+import type { SdkListener } from './logs/sdk-output.ts';
 import type { Channel, MessageRelay } from './message-relay.ts';
 import type { Shell } from './shell.ts';
 import type { NodeActions, PortSpec, SystemUnderTest } from './system.ts';
@@ -309,6 +310,11 @@ export interface Environment {
    * resolves. Without this method the runner polls `fate`, and misses a node that comes back between two polls.
    */
   watchExits?(listener: (exit: NodeExit) => void): void;
+  /**
+   * @internal Called before `start`. The environment then collects what Antithesis' SDKs write in the nodes, and passes
+   * it on at the latest before `stop` resolves.
+   */
+  watchSdkOutput?(listener: SdkListener): void;
   /** Whether the node listens on its first port. Needed for a system without `status`. */
   listens?(node: string): Promise<boolean>;
   /** @internal False while a health check that the user has declared for the node does not pass. */

@@ -1,5 +1,6 @@
 import type { Endpoint } from './endpoint.ts';
 import type { NodeAddress } from './environment.ts';
+import type { LogPatterns } from './logs/log-patterns.ts';
 import type { StopSettings } from './stop-settings.ts';
 
 /** The status that a node reports. */
@@ -196,6 +197,8 @@ export interface SystemUnderTest extends Partial<StopSettings> {
   /** The user that runs a node if it would otherwise run as root. */
   readonly user?: string;
   readonly requires?: readonly Requirement[];
+  /** The lines that no node may log, and those that some node should log. */
+  readonly logs?: LogPatterns;
   /** Missing if the membership is fixed. */
   readonly members?: MemberOperations;
 }

@@ -194,6 +194,7 @@ export const NOTE_KINDS = [
   'stale-leader',
   'runner-stall',
   'missing-data',
+  'assertion',
 ] as const;
 
 /** Something seen on the time axis: a leader was elected, a node came back. */
@@ -209,6 +210,7 @@ export interface NoteRecord {
    * - `stale-leader`: a node took a write as the leader of an older term.
    * - `runner-stall`: the runner itself was stalled from `at` until now.
    * - `missing-data`: the writes that the reads between the faults have lacked.
+   * - `assertion`: a node logged a forbidden line, or failed an assertion in its code.
    */
   readonly kind: (typeof NOTE_KINDS)[number];
   readonly node?: string;
@@ -220,9 +222,11 @@ export interface NoteRecord {
   readonly log?: readonly string[];
   /**
    * When the event happened, in nanoseconds since the start of the run. It is set for a stall, for a guessed leader,
-   * and for a crash that was noticed late.
+   * for a forbidden line, and for a crash that was noticed late.
    */
   readonly at?: number;
+  /** @internal The pattern or the message of an assertion that failed. */
+  readonly assertion?: string;
   readonly topology?: Topology;
   /** @internal */
   readonly application?: Application;

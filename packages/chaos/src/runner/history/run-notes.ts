@@ -17,6 +17,7 @@ export const RULES = [
   'exposure',
   'integrity',
   'protocol',
+  'assertions',
 ] as const;
 export type Rule = (typeof RULES)[number];
 
@@ -90,6 +91,8 @@ export interface RunEnd {
   /** @internal For a default run: the effects of the faults that a thorough run would plan. */
   readonly thoroughEffects?: readonly string[];
   readonly ending?: FinalState;
+  /** @internal For the patterns of the system's `logs`, and for Antithesis' SDKs. Missing if the system has neither. */
+  readonly assertions?: { readonly logs?: AssertionCoverage; readonly sdk?: AssertionCoverage };
   /**
    * The number of messages, if the runner relayed them. `servers` counts only those that are neither from nor to a
    * client.
@@ -100,6 +103,17 @@ export interface RunEnd {
    * could have sustained the rate.
    */
   readonly ratePerSecond?: number;
+}
+
+/** @internal What a run has learnt about assertions, apart from their failures, which are notes. */
+export interface AssertionCoverage {
+  /** The patterns that the logs were searched for. */
+  readonly declared?: readonly string[];
+  /** How many of the assertions that should hold at some time did, and a phrase for each that did not. */
+  readonly met: number;
+  readonly unmet: readonly string[];
+  /** Why a failure may have gone unseen. */
+  readonly losses: readonly string[];
 }
 
 /** How a run left the cluster. */

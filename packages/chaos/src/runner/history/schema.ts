@@ -78,6 +78,8 @@ const runStart = z.looseObject({
   strict: z.boolean().optional(),
 });
 
+const coverage = z.object({ declared: texts.optional(), met: index, unmet: texts, losses: texts }).optional();
+
 const runEnd = z.looseObject({
   events: index,
   nemeses: texts,
@@ -99,6 +101,7 @@ const runEnd = z.looseObject({
   wasStopped: z.boolean(),
   thoroughEffects: texts.optional(),
   ending: finalState.optional(),
+  assertions: z.object({ logs: coverage, sdk: coverage }).optional(),
   messages: z.object({ all: index, servers: index }).optional(),
   ratePerSecond: z.number().optional(),
 });
@@ -119,6 +122,7 @@ const noteRecord = z.looseObject({
   isGuess: z.boolean().optional(),
   description: z.string(),
   log: texts.optional(),
+  assertion: z.string().optional(),
   at: z.number().optional(),
   missing: z
     .array(

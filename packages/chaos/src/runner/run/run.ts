@@ -38,14 +38,16 @@ import { attemptEach } from '../../util/attempt-each.ts';
 import { firstAbort } from '../../util/first-abort.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
+import { AssertionWatch } from '../assertions/assertion-watch.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import type { Environment } from '../environment/environment.ts';
+import { timeOfOffset } from '../environment/logs/stamps.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import type { Assumption } from '../history/assumption.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
+import { noteOf, type Phase, type Rule, type RunEnd } from '../history/run-notes.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
@@ -119,6 +121,7 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
+  readonly #assertions: AssertionWatch;
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
@@ -152,6 +155,11 @@ export class Run {
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stallMonitor = new StallMonitor(this.recorder);
+    this.#assertions = new AssertionWatch(
+      environment,
+      (failure) => this.recorder.note(failure),
+      (node, offset) => timeOfOffset(folder.logFile(node), offset),
+    );
     this.aids = new AidErrors(this.recorder, parts.policy.adaptsToSystem);
     this.monitor = new ClusterMonitor({
       environment,
@@ -237,6 +245,7 @@ export class Run {
       throw error;
     });
     this.#stallMonitor.start();
+    this.#assertions.follow();
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
     try {
       await this.#mainPhase();
@@ -266,7 +275,7 @@ export class Run {
       async () => this.#parts.guard.close(),
       async () =>
         this.#report('run_failed', ...(await callFinalCheck(this.#experiment, this.#parts.callTimeoutMs))),
-      async () => this.#noteEnd(),
+      async () => this.#noteEnd(await this.#assertions.finish()),
       () => this.recorder.end(),
     ]);
     this.#progress.stop();
@@ -287,7 +296,7 @@ export class Run {
     });
   }
 
-  #noteEnd(): void {
+  #noteEnd(assertions: RunEnd['assertions']): void {
     this.runErrors.push(...environmentReasons(this.#environment));
     this.aids.explain(this, this.#environment, this.#check.view, [...this.#neverUp]);
     this.#report('run_failed', ...this.#parts.guard.problems);
@@ -298,7 +307,7 @@ export class Run {
       isPerformed: this.#isPerformed,
       ratePerSecond: this.#clients.isLimitedByGenerator ? undefined : this.#experiment.ratePerSecond,
     });
-    this.#phase('end', 'the nodes have stopped', { end });
+    this.#phase('end', 'the nodes have stopped', { end: { ...end, ...(assertions && { assertions }) } });
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {

@@ -26,7 +26,10 @@ export interface RunningSystem<Port extends string = string> extends AsyncDispos
   logs(name: string): Promise<string>;
   /** An address by which `connectSystem` reaches this system from another process of this computer. */
   share(): Promise<string>;
-  /** Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL. */
+  /**
+   * Ends the nodes, and removes all that was made for them. That also happens when this process ends, even by SIGKILL.
+   * Rejects with `assertion_failed` if a node has logged a forbidden line, or failed an assertion in its code.
+   */
   stop(): Promise<void>;
 }
 

@@ -29,6 +29,7 @@ import { place } from '../test-file/place.ts';
 import { readRoles } from '../test-file/roles.ts';
 import { parsePlacement, type PlacementField, type TestDefinition } from '../test-file/test-definition.ts';
 import { aimFault, nodesNamed, WHERE_OPTIONS_GO, type FaultTarget } from './aim-fault.ts';
+import { guardAssertions } from './assertion-guard.ts';
 import { FaultSwitch, type Injection } from './fault-switch.ts';
 import { restartCrashed } from './restart-crashed.ts';
 import { bindMethods, warnOfSurplus, type InjectedFault, type RunningSystem } from './running-system.ts';
@@ -116,6 +117,7 @@ export class ScriptedSystem implements RunningSystem {
   readonly #environment: Environment;
   readonly #network: ClientNetwork;
   readonly #faults: FaultSwitch;
+  readonly #checkAssertions: () => Promise<void>;
   readonly #stopped = new AbortController();
   readonly #injections = new WeakMap<InjectedFault, readonly Injection[]>();
   /** The nodes that were restarted while another fault was in force, and may not be healthy yet. */
@@ -130,6 +132,7 @@ export class ScriptedSystem implements RunningSystem {
     this.#environment = guardEnvironment(environment, this.#guard, CALL_TIMEOUT_MS, settings);
     this.#network = new ClientNetwork(this.#environment, true);
     this.#faults = new FaultSwitch(this.#environment, this.#stopped.signal);
+    this.#checkAssertions = guardAssertions(this.#environment);
     bindMethods(this);
   }
 
@@ -158,7 +161,7 @@ export class ScriptedSystem implements RunningSystem {
     await environment.disks?.sync();
     environment.unref?.();
     // If this stop fails, whatever it leaves behind is removed when the process exits.
-    this.#cancelIdleStop = whenIdle(() => void this.stop().catch(() => undefined));
+    this.#cancelIdleStop = whenIdle(() => void this.stop().catch((error: unknown) => warn(messageOf(error))));
   }
 
   node(name: string, ...surplus: unknown[]): Endpoint {
@@ -291,6 +294,7 @@ export class ScriptedSystem implements RunningSystem {
       // Stop the faults first, because a fault may have timers, or may have changed something outside the environment.
       await this.#faults.stop([...this.#faults.active]).catch(() => undefined);
       await this.#network.close().finally(() => this.#environment.stop());
+      await this.#checkAssertions();
     } finally {
       this.#guard.close();
       await this.#settings.temporary?.remove();

@@ -4,6 +4,7 @@ import { chooseEnvironment } from '../environment/choose-environment.ts';
 import { createComposeEnvironment } from '../environment/containers/compose/compose-environment.ts';
 import { defineSystem, type SystemDescription } from '../environment/define-system.ts';
 import type { Environment, EnvironmentOptions } from '../environment/environment.ts';
+import { checkLogPatterns } from '../environment/logs/log-patterns.ts';
 import { createSshEnvironment } from '../environment/ssh/ssh-environment.ts';
 import type { SystemUnderTest } from '../environment/system.ts';
 import type { Experiment } from '../run/setup/experiment.ts';
@@ -18,6 +19,7 @@ export function place(
 ): Pick<Experiment, 'makeEnvironment'> & { readonly system: SystemUnderTest | undefined } {
   const { compose, port, allowOutside, setUpServices, ssh, env = 'auto', diskSize } = placement;
   const described = placement.system && systemOf(placement.system);
+  checkLogPatterns(described?.logs);
   const ofRoles = described?.forRoles?.(roles.byNode);
   const system = described && roles.byNode.size > 0 ? { ...described, ...ofRoles } : described;
   if (compose === undefined && roles.withClients.every((node) => system?.isPortless?.(node) === true))

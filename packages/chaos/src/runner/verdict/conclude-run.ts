@@ -19,7 +19,8 @@
 // - `rules/judge-rules.ts` applies the rules and waivers. Beside it, `liveness.ts` finds a system that takes no writes
 //   after the last fault, `availability.ts` an outage during faults that the test claims to tolerate, and `crashes.ts`
 //   a node that exited unexpectedly. `exposure.ts` demands a fault after the first write, and lists what was left
-//   untested. Nodes whose final reads differ are found by `../view/comparison.ts`.
+//   untested. `assertions.ts` judges what the nodes say about themselves. Nodes whose final reads differ are found by
+//   `../view/comparison.ts`.
 // - `efficacy.ts` makes a run UNKNOWN if too few operations succeeded or a requested fault had no effect.
 // - `invariants.ts` and `store-checkers.ts` judge what clients cannot see: the nodes' logs and final states.
 // - `locate-violations.ts` dates a violation and names the faults that may have caused it, sorted by `harshness.ts`.
@@ -46,6 +47,7 @@ import {
   type Location,
 } from './locate-violations.ts';
 import type { CheckReport, ClockSample, FinalState, Results, Verdict } from './results.ts';
+import { locateAssertions } from './rules/assertions.ts';
 import { assumptionOfTolerance, remarkOnOutages, remarkOnRunnerStalls } from './rules/availability.ts';
 import { findCrashes, withStrikes } from './rules/crashes.ts';
 import { describeExposure } from './rules/exposure.ts';
@@ -110,6 +112,9 @@ export function concludeRun(findings: RunFindings): Results {
   for (const [at, violation] of ruled.findLast(({ name }) => name === 'crashes')?.violations.entries() ?? [])
     if (later[at] !== undefined)
       located.set(violation, locateMoment(later[at].time, withStrikes(view.faults.all, later[at])));
+  const asserted = ruled.findLast(({ name }) => name === 'assertions');
+  for (const [at, location] of locateAssertions(view).entries())
+    if (asserted?.violations[at] !== undefined) located.set(asserted.violations[at], location);
   const [stall] = stalls[0]?.violations ?? [];
   // The sentence of a stall already names its fault, so no faults are appended.
   if (stall !== undefined && stalledAt !== undefined) located.set(stall, locateMoment(stalledAt, []));
@@ -132,7 +137,7 @@ export function concludeRun(findings: RunFindings): Results {
     ],
   );
   const ofData = reports
-    .filter((report) => !ofService.includes(report))
+    .filter((report) => !ofService.includes(report) && report !== asserted)
     .flatMap(({ violations }) => violations.flatMap((one) => located.get(one) ?? []));
   const lost = [...checks, ...ofWorkload].reduce((all, { counts }) => all + (counts?.['lost'] ?? 0), 0);
   const isChecked =

@@ -30,6 +30,8 @@ export interface Location {
    * fewer than two such faults, the last two suspects are named instead.
    */
   readonly faults: Windows;
+  /** Set if `faults` are exactly those that were in force at `time`. */
+  readonly areInForce?: boolean;
   /** Every fault that may have caused the violation. */
   readonly suspects: Windows;
 }
@@ -153,5 +155,6 @@ export function describeLocation(location: Location | undefined): string {
     .map((fault) => `${displayText(fault.description)} at ${formatDuration(startOfInjection(fault) / 1e6)}`);
   if (faults.length > NAMED_FAULTS)
     faults.push(`${faults.splice(NAMED_FAULTS - 1).length} more faults, none of which was harsher`);
+  if (location.areInForce === true) return ` Faults in force: ${faults.join('; ')}.`;
   return ` Seen${location.node === undefined ? '' : ` on ${location.node}`} after: ${faults.join('; ')}.`;
 }

@@ -139,7 +139,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     this.#nodes = nodes;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost);
     this.clocks = this.#chooseClocks(options, wallClockShim, parts.folders.scratch);
-    const hooks: NodeHook[] = [clockHook(this.clocks, this.monotonic)];
+    const hooks: NodeHook[] = [clockHook(this.clocks, this.monotonic), { variables: ({ host }, own) => this.sdkOutput.variablesOf(host.id, own) }];
     this.#cluster = {
       ...parts,
       system,
@@ -182,6 +182,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
 
   protected async startNodes(): Promise<void> {
     this.#cluster.folders.removeAtExit();
+    await this.sdkOutput.open();
     if (this.system.setUp === undefined) await Promise.all(this.names.map((node) => this.restart(node)));
     else
       for (const node of this.names) {

@@ -10,6 +10,7 @@ import type { ProcessCount, Shutdown, WipeResult } from '../environment.ts';
 import { describeExit, type ExitReporter } from '../process/exits/exit-reporter.ts';
 import { ServerWatch } from '../process/exits/server-watch.ts';
 import { findProgram, pathWithSbin } from '../find-program.ts';
+import { endLastLine } from '../logs/log-ends.ts';
 import { nodeActions, setUpNode } from '../node-actions.ts';
 import { nodeContext, portsOf, tcpPortsOf } from '../node-context.ts';
 import { NodeProcess, type CommandExit, type NodeLaunch } from '../process/node-process.ts';
@@ -210,6 +211,7 @@ export class LocalNode implements EnvironmentNode, HookedNode {
     }
     this.#isSetUp = true;
     stopped.throwIfAborted();
+    endLastLine(this.logFile);
     await this.process.start();
     this.#servers.begin();
     await network.setRunning(this.id, true);

@@ -79,6 +79,17 @@ export function spliceStamps(logFile: string, from: number, to: number, length: 
   }
 }
 
+/** When the byte at this offset of a log arrived, or undefined if it has no stamp. */
+export function timeOfOffset(logFile: string, offset: number): number | undefined {
+  appendStamps(logFile);
+  const reader = StampReader.open(logFile);
+  try {
+    return reader?.timeOf(offset);
+  } finally {
+    reader?.close();
+  }
+}
+
 /** Looks up stamps without reading all of them. */
 export class StampReader {
   readonly count: number;

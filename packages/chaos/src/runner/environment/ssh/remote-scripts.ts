@@ -96,9 +96,13 @@ for attempt in $(seq 50); do rm -rf --one-file-system "$folder" 2>/dev/null && b
 for marker in $2; do destroy "$marker" || exit; done
 rm -rf --one-file-system "$folder"`;
 
-/** Starts a program in a session of its own. Its arguments: the working directory, the log file, and the command. */
+/**
+ * Starts a program in a session of its own, after ending a line of the log that a kill has torn. Its arguments: the
+ * working directory, the log file, and the command.
+ */
 export const DETACH: string = `cd "$1" || exit
 log=$2; shift 2
+[ -z "$(tail -c 1 "$log" 2>/dev/null)" ] || echo >>"$log"
 exec setsid -f "$@" </dev/null >>"$log" 2>&1`;
 
 /** Prints a file as it grows, until the input ends. Its arguments: the position of the first byte as `+N`, and the file. */

@@ -174,8 +174,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     await Promise.all(this.#nodes.map(({ servers }) => servers.finish()));
     await this.cpu.stop();
     await this.disks.thaw();
-    const connected = this.#nodes.filter(({ connection }) => connection.isOpen);
-    await Promise.allSettled(connected.map((node) => node.signal('destroy').finally(() => node.fetchLog())));
+    await Promise.allSettled(this.#nodes.map((node) => node.close()));
     await Promise.allSettled([this.clocks.stop(), this.network.clear(), this.disks.remove()]);
     try {
       await settleAll(this.#nodes.map(({ connection }) => connection.close()));

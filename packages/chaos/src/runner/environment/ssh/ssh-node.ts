@@ -11,6 +11,7 @@ import type { NodeDisks } from '../controls/disk/node-disks.ts';
 import type { PacketNetwork } from '../controls/network/packet-network.ts';
 import type { EnvironmentNode } from '../environment-node.ts';
 import type { ProcessCount, Shutdown } from '../environment.ts';
+import { markIncomplete } from '../logs/log-ends.ts';
 import { nodeActions } from '../node-actions.ts';
 import { portsOf, tcpPortsOf } from '../node-context.ts';
 import { Child } from '../process/child.ts';
@@ -250,15 +251,25 @@ export class SshNode implements EnvironmentNode {
     await this.#inTurn(async () => this.#follow());
   }
 
-  /** Brings the log file up to date. Does nothing without a connection. */
-  async fetchLog(): Promise<void> {
+  /** Brings the log file up to date. Resolves with false if that failed, as it does without a connection. */
+  async fetchLog(): Promise<boolean> {
+    let isComplete = false;
     await this.#inTurn(async () => {
       // Two copies running at once would duplicate lines.
       await this.#follower?.close();
       this.#follower = undefined;
-      await this.#copyLog(['tail', '-c']).close();
+      isComplete = (await this.#copyLog(['tail', '-c']).close()).code === 0;
       this.#follow();
     });
+    return isComplete;
+  }
+
+  /** Ends the node's processes, and fetches the rest of its log. */
+  async close(): Promise<void> {
+    const { isOpen } = this.connection;
+    if (isOpen) await this.signal('destroy').catch(() => undefined);
+    if (this.#dataDir !== '' && !(isOpen && (await this.fetchLog())))
+      markIncomplete(this.logFile, `it could not be read from ${this.hostName}`);
   }
 
   async #inTurn(step: () => Promise<void>): Promise<void> {

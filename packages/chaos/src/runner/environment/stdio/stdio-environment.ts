@@ -110,6 +110,7 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
       ...(leaderGuess && { leadsSince: leaderGuess.leadsSince }),
     };
     const events: NodeEvents = {
+      onStarting: ({ id }) => this.sdkOutput.variablesOf(id),
       onLines: (node, lines) => this.#router.receive(node, lines),
       onEnding: ({ id }) => this.#starts.get(id)?.end.abort(),
       onExit: (node, end) => this.#onExit(node, end),
@@ -157,6 +158,8 @@ class StdioEnvironment extends BaseEnvironment<StdioNode> implements Environment
   }
 
   protected async startNodes(): Promise<void> {
+    await this.sdkOutput.open();
+    this.stopped.throwIfAborted();
     const nodes = [...this.#nodes.values()];
     this.#folders.removeAtExit();
     this.#poll = setInterval(() => {

@@ -17,6 +17,8 @@ const HELD_CHARACTERS = 4 * 1_048_576;
 const LAST_OUTPUT_MS = 1000;
 
 export interface NodeEvents {
+  /** The node is about to start. Returns the variables that it gets. */
+  onStarting(node: StdioNode): Readonly<Record<string, string>>;
   onLines(node: StdioNode, lines: readonly string[]): void;
   /** The runner is about to kill or stop the node. */
   onEnding(node: StdioNode): void;
@@ -57,7 +59,7 @@ export class StdioNode implements EnvironmentNode {
     this.log = new NodeLog(join(folders.logs, `${id}.log`));
     this.process = new NodeProcess(
       id,
-      { argv, cwd: this.#dataDir, attach: (child) => this.#attach(child) },
+      () => ({ argv, env: events.onStarting(this), cwd: this.#dataDir, attach: (child) => this.#attach(child) }),
       this.log.path,
     );
   }

@@ -25,6 +25,8 @@ export function violationMarksOf(model: Model): readonly ViolationMark[] {
     const { check, sentence, period } = anomaly;
     if (check.name === INVARIANTS && period !== undefined)
       return { label: 'invariant', sentence, ...period, at: period.to, operations };
+    if (check.name === 'assertions' && period !== undefined)
+      return { label: 'assertion', sentence, ...period, at: period.to, operations };
     if (operations.length === 0) return undefined;
     return {
       label: anomaly.name ?? (anomaly.check.model === undefined ? anomaly.check.name : 'anomaly'),

@@ -1,5 +1,6 @@
 // Refuses a run that could not be conclusive before anything is built or started, and says which line to add.
 import type { Environment, EnvironmentOptions } from '../../environment/environment.ts';
+import { checkLogPatterns } from '../../environment/logs/log-patterns.ts';
 import type { Outline } from '../../nemesis/interface/nemesis.ts';
 import type { Policy } from '../../nemesis/interface/policy.ts';
 import { servicesOf } from '../../nemesis/planning/services-of.ts';
@@ -26,6 +27,7 @@ export async function makeEnvironment(
   };
   const environment = checkEnvironment(await experiment.makeEnvironment(options, checkOutline));
   try {
+    checkLogPatterns(environment.system.logs);
     // A user's own `makeEnvironment` gives no outline.
     checkOutline(environment);
     return environment;

@@ -14,7 +14,10 @@ import { readFaultPlan } from '../storing/read-fault-plan.ts';
 import type { RunFolder } from '../storing/run-folder.ts';
 
 const report = z.object({ verdict: z.string() });
-const named = report.extend({ name: z.string() });
+const named = report.extend({
+  name: z.string(),
+  violations: z.array(z.object({ name: z.string().optional() })).catch([]),
+});
 
 /** A caller of `shrinkFaults` may pass on only the verdict. */
 const resultsSchema = report.extend({
@@ -48,7 +51,7 @@ export interface PlayedFault extends ScheduledFault {
 }
 
 export interface Failure {
-  /** The names of the checks that found a violation. */
+  /** The names of the checks that found a violation. Each assertion that failed is a kind of its own. */
   readonly kinds: readonly string[];
   /**
    * The errors of the run's crashes and their locations in the program, without the numbers that differ from run to
@@ -108,12 +111,17 @@ export function toFailure(given: object, faults: FaultPlan['faults']): Failure {
     suspects.set(fault.id, { ...fault, action: aimedAsIn(window, fault, results), lastedMs });
   }
   return {
-    kinds: reports.filter(({ verdict }) => verdict === 'invalid').map(({ name }) => name),
+    kinds: reports.filter(({ verdict }) => verdict === 'invalid').flatMap(kindsOf),
     errors: results.crashes.flatMap(({ isAtStart, log }) => (isAtStart ? [] : errorsOf(log))),
     seconds,
     suspects: [...suspects.values()],
     times: Math.max(1, ...windows.map(({ id }) => Number(/#(\d+)/.exec(id)?.[1] ?? 1))),
   };
+}
+
+function kindsOf({ name, violations }: z.infer<typeof named>): string[] {
+  if (name !== 'assertions') return [name];
+  return [...new Set(violations.map((one) => `the assertion ${one.name}`))];
 }
 
 function errorsOf(log: readonly string[]): string[] {

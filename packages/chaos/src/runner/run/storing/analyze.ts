@@ -4,6 +4,7 @@ import type { IsolationLevelName } from '@seaworthy/porcupine';
 import { z } from 'zod';
 
 import { ChaosError, HistoryFormatError } from '../../../errors.ts';
+import type { LogPatterns } from '../../environment/logs/log-patterns.ts';
 import { hasReason, TRUNCATED } from '../../history/reason.ts';
 import { finalState } from '../../history/schema.ts';
 import { readTroubles, storeTroubles } from '../../history/troubles.ts';
@@ -16,11 +17,14 @@ import { finishCheck, storeResults, type RunRecords, type SystemChecks } from '.
 import { keepOtherResults, remarkOnOtherResults } from './earlier-results.ts';
 import { atIsolation, workloadOfRecord } from './recorded-workload.ts';
 import type { RunFolder } from './run-folder.ts';
+import { searchStoredLogs } from './search-stored-logs.ts';
 
 export interface AnalyzeOptions {
   readonly timeLimitMs?: number | undefined;
   /** The workload of the run, if the test defined it. Its checkers may have changed since. */
   readonly workload?: WorkloadDefinition | undefined;
+  /** Searches the stored logs for these patterns instead of the run's own. */
+  readonly logs?: LogPatterns | undefined;
   /** Judges a run of `list-append`, `rw-register` or `bank` at this isolation level instead of the run's own level. */
   readonly isolation?: IsolationLevelName | undefined;
 }
@@ -123,6 +127,7 @@ export async function checkFolder(
   for (const event of history) check.observe(event);
   if (Object.keys(check.view.operations().byFunction).length === 0 && !existsSync(folder.file('keys')))
     throw new HistoryFormatError(1, 'at least one event of a client process', 'none');
+  if (options.logs !== undefined) await searchStoredLogs(folder, experiment, options.logs, check.view);
   const { events, last, faults, end } = check.view;
   const upgraded = upgradeRecord(experiment, faults.all, end);
   const runErrors = [...(events.all > last.index ? [] : [TRUNCATED]), ...readTroubles(upgraded)];

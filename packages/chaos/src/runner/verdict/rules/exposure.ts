@@ -7,6 +7,7 @@ import type { RunView } from '../../view/run-view.ts';
 import { HELD_THROUGH_FAULTS } from '../../workloads/lock/lock-exposure.ts';
 import type { CheckReport, Exposure } from '../results.ts';
 import { countFailovers } from '../timeline.ts';
+import { describeCoverage } from './assertions.ts';
 
 const NAMED_KINDS = 3;
 
@@ -82,6 +83,9 @@ export function describeExposure(view: RunView, run: RunStart, rules: readonly C
     );
   const isBlind = !rules.some(({ name }) => name === 'durability');
   if (run.workload === 'bank' && !isOwn && isBlind) exposure.notExercised.push('loss of whole transfers');
+  const { met, unmet } = describeCoverage(view);
+  add(met, plural(met, 'assertion'), undefined);
+  exposure.notExercised.push(...unmet);
   const goals = run.isTimeLimited === true && hasUsedItsTime(view) ? countGoals(view) : undefined;
   return goals !== undefined && goals.met < goals.all ? { ...exposure, goals } : exposure;
 }

@@ -2,6 +2,7 @@ import type { CheckerResult } from '../../checkers/checker.ts';
 import type { Rule, RunStart } from '../../history/run-notes.ts';
 import type { RunView } from '../../view/run-view.ts';
 import type { CheckReport } from '../results.ts';
+import { judgeAssertions } from './assertions.ts';
 import { judgeAvailability } from './availability.ts';
 import { judgeCrashes, judgeProtocol } from './crashes.ts';
 import { judgeExposure } from './exposure.ts';
@@ -17,6 +18,7 @@ const RULES: Partial<Record<Rule | 'availability', Judge>> = {
   liveness: (view, _, isRejected) => unlessGuessed(view, judgeLiveness(view, isRejected)),
   availability: judgeAvailability,
   protocol: judgeProtocol,
+  assertions: judgeAssertions,
   crashes: judgeCrashes,
   exposure: judgeExposure,
 };

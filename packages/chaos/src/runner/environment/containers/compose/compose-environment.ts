@@ -84,6 +84,7 @@ import { expectLocalEngine } from './startup/check-engine-access.ts';
 import { describeLateExits } from './startup/one-shot-services.ts';
 import { diskHostOf } from './storage/disk-host.ts';
 import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './storage/own-volumes.ts';
+import { mountSdkOutput } from './storage/sdk-mounts.ts';
 
 const ENGINE_MS = 30_000;
 const NO_CLOCKS = 'the clocks of a compose service cannot be set from outside';
@@ -254,6 +255,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   }
 
   override async restart(node: string): Promise<void> {
+    this.sdkOutput.setAside(node);
     await this.#restarts.restart(this.node(node));
   }
 
@@ -326,6 +328,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       );
     for (const [node, mounts] of this.#volumes)
       await moveToDisk(project, this.disks, { node, mounts, runId });
+    await mountSdkOutput(project.model, this.sdkOutput, directory);
     signal.throwIfAborted();
     await project.up(signal).catch(async (cause: unknown) => {
       const failure = await findFailure(await project.containers());

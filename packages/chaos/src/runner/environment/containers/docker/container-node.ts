@@ -6,6 +6,7 @@ import type { PacketNetwork } from '../../controls/network/packet-network.ts';
 import { emptiedLine } from '../../emptied.ts';
 import type { EnvironmentNode } from '../../environment-node.ts';
 import type { ProcessCount, ProcessStatus, Shutdown, WipeResult } from '../../environment.ts';
+import type { SdkOutput } from '../../logs/sdk-output.ts';
 import { nodeActions } from '../../node-actions.ts';
 import type { ExitReporter } from '../../process/exits/exit-reporter.ts';
 import { LOCAL_SHELL, type NodeHost } from '../../shell.ts';
@@ -20,6 +21,7 @@ import { emptyVolumes } from './empty-volumes.ts';
 import { labelFlags } from './labels.ts';
 import { loggingFlags, type Logging } from './logging.ts';
 import { readLogs, saveLogs } from './save-logs.ts';
+import { sdkFlags } from './sdk-mount.ts';
 
 /** The grace period between SIGTERM and SIGKILL. */
 const END_SECONDS = 10;
@@ -56,6 +58,7 @@ export interface ContainerPlan {
   readonly packets: PacketNetwork;
   readonly disks: NodeDisks;
   readonly exits: ExitReporter;
+  readonly sdkOutput: SdkOutput;
   readonly clock: ClockFiles;
   /** A folder of this computer with the first version of the clock's files. */
   readonly clockFolder: string;
@@ -173,6 +176,7 @@ export class ContainerNode implements EnvironmentNode {
       ...variables.flatMap(([key, value]) => ['--env', `${key}=${value}`]),
       ...(spec.folder === undefined ? [] : ['--volume', `${spec.folder.here}:${spec.folder.there}:ro`]),
       ...(stop.stopSignal === undefined ? [] : ['--stop-signal', stop.stopSignal]),
+      ...sdkFlags(this.#plan.sdkOutput, this.id, command.env),
       ...more,
       ...['--entrypoint', program, image, ...args],
     ];
@@ -230,6 +234,7 @@ export class ContainerNode implements EnvironmentNode {
     if (this.running) return;
     await this.#reporting;
     await this.container.exits.begin();
+    this.#plan.sdkOutput.setAside(this.id);
     await docker(['start', this.name]);
     this.#isStarted = true;
     this.#paused = false;

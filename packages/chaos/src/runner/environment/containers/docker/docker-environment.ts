@@ -42,6 +42,7 @@ import { prepareImage, releaseImage } from './image.ts';
 import { removeLeftovers, removeRun } from './labels.ts';
 import { networkNames } from './networks.ts';
 import { slotAt, type ClusterConfig, type NodeSlot } from './node-slot.ts';
+import { openForContainers } from './sdk-mount.ts';
 
 /**
  * A busy engine answers slowly. If the environment was chosen by `auto`, a check with a shorter timeout has already
@@ -277,6 +278,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
     const { runId, directory } = this.#options;
     await mkdir(join(directory, 'logs'), { recursive: true });
     await this.#networks.create(runId);
+    await openForContainers(this.sdkOutput, this.#options.image, directory);
     this.#clockFolder = await stageClockFiles(directory);
     const slots = (this.#slots = this.#slots.map((slot) => this.#withDirectAddress(slot)));
     this.#nodes = slots.map((slot) => this.#container(slot, this.#command(slot, slots)));
@@ -352,6 +354,7 @@ class DockerEnvironment extends BaseEnvironment<ContainerNode> implements Enviro
       packets: this.network,
       disks: this.disks,
       exits: this.exits,
+      sdkOutput: this.sdkOutput,
       clock: this.clocks.files,
       logFile: join(directory, 'logs', `${id}.log`),
       logClock: () => this.#logClock,

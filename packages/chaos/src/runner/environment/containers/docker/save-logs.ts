@@ -2,7 +2,8 @@ import { closeSync, createReadStream, fstatSync, openSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { ChaosError } from '../../../../errors.ts';
+import { ChaosError, messageOf } from '../../../../errors.ts';
+import { markIncomplete, takeLastLine } from '../../logs/log-ends.ts';
 import { appendStamps, type Stamp } from '../../logs/stamps.ts';
 import { runCommand } from '../../process/run-command.ts';
 import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
@@ -37,21 +38,30 @@ export async function readLogs(container: string, flags: readonly string[] = [])
   }
 }
 
-/** Adds to a file what a container has printed. */
+/** Adds to a file what a container has printed. If the engine does not deliver all of it, the file says so. */
 export async function saveLogs(container: string, path: string, options: SaveOptions = {}): Promise<void> {
-  const { since, now } = options;
+  const { start, failure } = await appendWithStamps(container, path, options).catch((error: unknown) => {
+    markIncomplete(path, messageOf(error));
+    throw error;
+  });
+  // The last line is the error of the `docker` command, which must not be taken for the node's output.
+  if (failure !== undefined) markIncomplete(path, takeLastLine(path, start) || failure);
+}
+
+async function appendWithStamps(container: string, path: string, { since, now }: SaveOptions): ReturnType<typeof appendOutput> {
   const args = [...(since === undefined ? [] : ['--since', since]), container];
-  if (now === undefined) return void (await appendOutput(args, path));
+  if (now === undefined) return await appendOutput(args, path);
   // The engine also puts timestamps inside long and unfinished lines, where they cannot be distinguished from the text.
   // So the log is saved without timestamps, and a second copy provides the time of each line.
   const folder = await temporaryFolder('seaworthy-log-');
   try {
     const timed = join(folder.path, 'log');
-    const [{ start }] = await Promise.all([
+    const [saved] = await Promise.all([
       appendOutput(args, path),
       appendOutput(['--timestamps', ...args], timed),
     ]);
-    await copyStamps(timed, path, start, Date.now() - now() / 1e6);
+    await copyStamps(timed, path, saved.start, Date.now() - now() / 1e6);
+    return saved;
   } finally {
     await folder.remove();
   }
