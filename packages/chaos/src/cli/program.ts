@@ -232,7 +232,11 @@ function makeProgram({ output, printError }: CliIo, exit: (code: number) => void
       const definition = test === undefined ? undefined : await loadTest(findPath(test), variant);
       // A built-in workload is taken from the stored run and not from the test file, because flags may have changed it.
       const workload = typeof definition?.workload === 'object' ? workloadOf(definition) : undefined;
-      const { experiment, results } = await analyzeRun(folder, { workload, isolation, logs: definition?.system?.logs });
+      const { experiment, results } = await analyzeRun(folder, {
+        workload,
+        isolation,
+        logs: definition?.system?.logs,
+      });
       print(summarize(experiment, results, folder.file('report')));
       exit(exitCodeOf(results.verdict));
     });

@@ -13,6 +13,7 @@ const POLL_MS = 250;
 export class AssertionWatch {
   readonly #sdk: SdkAssertions;
   readonly #logs: LogSearch | undefined;
+  readonly #areLogsLive: boolean;
   #timer: NodeJS.Timeout | undefined;
   #searching: Promise<void> | undefined;
   #isFinished = false;
@@ -33,13 +34,15 @@ export class AssertionWatch {
       timeOf,
     };
     const { logs } = environment.system;
+    // A container's log is saved late, and the times of its lines are stored only afterwards.
+    this.#areLogsLive = environment.stampLogs === undefined;
     this.#logs = logs && new LogSearch(logs, source, report);
   }
 
   /** Searches the logs as they grow, so that a run can stop at a violation. */
   follow(): void {
     const logs = this.#logs;
-    if (logs === undefined) return;
+    if (logs === undefined || !this.#areLogsLive) return;
     this.#timer = setInterval(() => {
       this.#searching ??= logs.advance().finally(() => (this.#searching = undefined));
     }, POLL_MS).unref();

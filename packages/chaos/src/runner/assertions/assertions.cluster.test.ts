@@ -24,17 +24,22 @@ describe('assertions from inside a system', () => {
   it('make a run invalid, are listed as untested, and are found again in the stored run', async () => {
     const store = mkdtempSync(join(tmpdir(), 'seaworthy-asserting-'));
     onTestFinished(() => rmSync(store, { recursive: true }));
+    const workload = {
+      name: 'pings',
+      generator: { f: 'ping' },
+      done: 'acknowledged',
+      checker: () => [],
+    } as const;
     const { results, folder } = await defineTest({
       system,
       env: 'proxies',
       nodes: 1,
-      client: ({ url }) => ({ invoke: ({}, signal) => fetch(url, { signal }).then(() => ({ type: 'ok' })) }),
-      workload: { name: 'pings', generator: { f: 'ping' }, done: 'acknowledged', checker: () => [] },
+      client: ({ url }) => ({ invoke: (_, signal) => fetch(url, { signal }).then(() => ({ type: 'ok' })) }),
+      workload,
       nemesis: ['kill'],
-      interval: 1,
-      timeLimit: 3,
-      quietMs: 0,
-    }).run({ store });
+      interval: 2,
+      timeLimit: 6,
+    }).run({ store, stopAtFirstViolation: true });
     const reasons = results.reasons.filter((reason) => reason.startsWith('assertions:')).sort();
     expect(results.verdict).toBe('invalid');
     expect(reasons).toEqual([
@@ -48,7 +53,6 @@ describe('assertions from inside a system', () => {
     expect(readFileSync(folder.file('report'), 'utf8')).not.toContain('<b>lost');
     expect(toFailure(results, []).kinds).toContain('the assertion /^panic:/');
 
-    const workload = { name: 'pings', generator: { f: 'ping' }, checker: () => [] };
     const analyze = async (logs?: SystemDefinition['logs']): Promise<readonly string[]> =>
       (await checkFolder(folder, { workload, logs }, {})).results.reasons;
     const other = (await analyze({ never: ['start 2'] })).join('\n');

@@ -65,7 +65,9 @@ describe('LogSearch', () => {
     const { search, file, failures } = searching({ never: [/error|emptied/i] });
     writeFileSync(file, `${emptiedLine('n1')}Error: no such container\n`);
     markIncomplete(file, takeLastLine(file, 0));
-    expect((await search.finish()).losses).toEqual(['the log of n1 may lack lines (Error: no such container)']);
+    expect((await search.finish()).losses).toEqual([
+      'the log of n1 may lack lines (Error: no such container)',
+    ]);
     expect(failures).toEqual([]);
   });
 
@@ -80,9 +82,13 @@ describe('LogSearch', () => {
   });
 });
 
-it.each([[{ nevr: [] }, 'never'], [{ never: 'panic' }, 'a list'], [{ sometimes: [''] }, 'not empty'], [[/x/], 'an object']])(
-  'defineSystem refuses the logs %j',
-  (logs, advice) => {
-    expect(() => defineSystem({ name: 'a', logs: logs as LogPatterns })).toThrow(new RegExp(`^system\\.logs.*${advice}`));
-  },
-);
+it.each([
+  [{ nevr: [] }, 'never'],
+  [{ never: 'panic' }, 'a list'],
+  [{ sometimes: [''] }, 'not empty'],
+  [[/x/], 'an object'],
+])('defineSystem refuses the logs %j', (logs, advice) => {
+  expect(() => defineSystem({ name: 'a', logs: logs as LogPatterns })).toThrow(
+    new RegExp(`^system\\.logs.*${advice}`),
+  );
+});

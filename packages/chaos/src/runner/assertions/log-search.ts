@@ -55,7 +55,7 @@ export class LogSearch {
     ];
   }
 
-  /** Reads what the logs have gained. A log that is missing is no problem yet, since a container's is saved late. */
+  /** Reads what the logs have gained. A log that cannot be read is reported by {@link finish}. */
   async advance(): Promise<void> {
     for (const node of this.#source.nodes()) await this.#read(node).catch(() => undefined);
   }

@@ -22,7 +22,12 @@ function record(kind: keyof typeof KINDS, condition?: boolean, message: string =
   return `${JSON.stringify({ antithesis_assert: { ...fields, condition: condition ?? false } })}\n`;
 }
 
-async function collecting(): Promise<{ output: SdkOutput; sdk: SdkAssertions; path: string; failed: string[] }> {
+async function collecting(): Promise<{
+  output: SdkOutput;
+  sdk: SdkAssertions;
+  path: string;
+  failed: string[];
+}> {
   const failed: string[] = [];
   const sdk = new SdkAssertions(({ assertion }) => failed.push(assertion.slice(1, -1)));
   const output = new SdkOutput();
@@ -65,12 +70,15 @@ describe("the output of Antithesis' SDKs", () => {
     expect([sdk.coverage, failed]).toEqual([undefined, []]);
   });
 
-  it.each(['se}}\n', '{"antithesis_assert":{"hit":true}}\n'])('reports the record %j as a loss', async (line) => {
-    const { output, sdk, path } = await collecting();
-    writeFileSync(path, line);
-    await output.close();
-    expect(sdk.coverage?.losses).toHaveLength(1);
-  });
+  it.each(['se}}\n', '{"antithesis_assert":{"hit":true}}\n'])(
+    'reports the record %j as a loss',
+    async (line) => {
+      const { output, sdk, path } = await collecting();
+      writeFileSync(path, line);
+      await output.close();
+      expect(sdk.coverage?.losses).toHaveLength(1);
+    },
+  );
 
   it('keeps the records of processes that each empty the file, and leaves nothing behind', async () => {
     const { output, sdk, path, failed } = await collecting();

@@ -20,7 +20,10 @@ const assertionSchema = z.object({
   hit: z.boolean(),
   condition: z.boolean(),
   message: z.string(),
-  location: z.object({ file: z.string().min(1), begin_line: z.number() }).optional().catch(undefined),
+  location: z
+    .object({ file: z.string().min(1), begin_line: z.number() })
+    .optional()
+    .catch(undefined),
   details: z.unknown().optional(),
 });
 

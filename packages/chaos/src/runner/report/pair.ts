@@ -26,7 +26,8 @@ export function pairHistory(history: readonly HistoryEvent[]): PairedHistory {
   for (const event of history) {
     if (event.process === 'nemesis') {
       const note = noteOf(event);
-      if (note !== undefined && note.kind !== 'topology' && note.kind !== 'assertion') notes.push({ ...note, time: event.time });
+      if (note !== undefined && note.kind !== 'topology' && note.kind !== 'assertion')
+        notes.push({ ...note, time: event.time });
       continue;
     }
     if (event.type === 'invoke') {

@@ -139,7 +139,10 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     this.#nodes = nodes;
     this.disks = new NodeDisks(options, (node) => this.node(node).diskHost);
     this.clocks = this.#chooseClocks(options, wallClockShim, parts.folders.scratch);
-    const hooks: NodeHook[] = [clockHook(this.clocks, this.monotonic), { variables: ({ host }, own) => this.sdkOutput.variablesOf(host.id, own) }];
+    const hooks: NodeHook[] = [
+      clockHook(this.clocks, this.monotonic),
+      { variables: ({ host }, own) => this.sdkOutput.variablesOf(host.id, own) },
+    ];
     this.#cluster = {
       ...parts,
       system,

@@ -38,7 +38,8 @@ export class LineReader {
         [this.#position, this.wasTruncated] = [0, true];
       }
       const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - this.#position));
-      if (chunk.length > 0) this.#split(chunk.subarray(0, readSync(file, chunk, { position: this.#position })));
+      if (chunk.length > 0)
+        this.#split(chunk.subarray(0, readSync(file, chunk, { position: this.#position })));
       return size - this.#position;
     } finally {
       closeSync(file);

@@ -59,7 +59,12 @@ export class StdioNode implements EnvironmentNode {
     this.log = new NodeLog(join(folders.logs, `${id}.log`));
     this.process = new NodeProcess(
       id,
-      () => ({ argv, env: events.onStarting(this), cwd: this.#dataDir, attach: (child) => this.#attach(child) }),
+      () => ({
+        argv,
+        env: events.onStarting(this),
+        cwd: this.#dataDir,
+        attach: (child) => this.#attach(child),
+      }),
       this.log.path,
     );
   }

@@ -20,7 +20,11 @@ it('does not apply to a run without assertions, and is undecided if a log may la
 it('names the faults at the time of the line, and not at the time when the line was found', () => {
   const view = new RunView();
   const head = { index: 0, process: 'nemesis', type: 'info' } as const;
-  for (const [id, from] of [['early', 1e9], ['cause', 3e9], ['late', 5e9]] as const) {
+  for (const [id, from] of [
+    ['early', 1e9],
+    ['cause', 3e9],
+    ['late', 5e9],
+  ] as const) {
     const value = { id, kind: 'pause', nodes: ['n1'], description: id, status: 'installed' } as const;
     view.observe({ ...head, f: 'start', time: from, value });
     view.observe({ ...head, f: 'stop', time: from + 1e9, value });

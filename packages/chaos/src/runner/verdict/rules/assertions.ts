@@ -65,6 +65,7 @@ function findFailures({
 
 function faultsAt({ faults }: RunView, time: number): FaultWindow[] {
   return faults.all.filter(
-    (fault) => fault.status !== 'skipped' && startOfInjection(fault) <= time && time <= (fault.to ?? Infinity),
+    (fault) =>
+      fault.status !== 'skipped' && startOfInjection(fault) <= time && time <= (fault.to ?? Infinity),
   );
 }

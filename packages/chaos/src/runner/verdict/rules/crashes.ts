@@ -29,7 +29,10 @@ export function describeCrash({ description, time, isAtStart }: Crash): string {
  * Adds to the description of a random round or a sequence its last steps before the crash, and the last step that
  * concerned the crashed node.
  */
-export function withStrikes(faults: readonly FaultWindow[], { node, time }: Pick<Crash, 'node' | 'time'>): FaultWindow[] {
+export function withStrikes(
+  faults: readonly FaultWindow[],
+  { node, time }: Pick<Crash, 'node' | 'time'>,
+): FaultWindow[] {
   return faults.map((fault) => {
     const steps = fault.steps?.filter((step) => step.time <= time) ?? [];
     const own = steps.findLast(({ description }) => description.split(/[\s,]+/).includes(node));

@@ -48,7 +48,11 @@ export async function saveLogs(container: string, path: string, options: SaveOpt
   if (failure !== undefined) markIncomplete(path, takeLastLine(path, start) || failure);
 }
 
-async function appendWithStamps(container: string, path: string, { since, now }: SaveOptions): ReturnType<typeof appendOutput> {
+async function appendWithStamps(
+  container: string,
+  path: string,
+  { since, now }: SaveOptions,
+): ReturnType<typeof appendOutput> {
   const args = [...(since === undefined ? [] : ['--since', since]), container];
   if (now === undefined) return await appendOutput(args, path);
   // The engine also puts timestamps inside long and unfinished lines, where they cannot be distinguished from the text.

@@ -4,7 +4,11 @@ import { helperImage } from '../helper-image.ts';
 import { escapeDollars, type ComposeModel } from '../model/compose-model.ts';
 
 /** Gives every service, whether or not it is a node, a folder for the output of Antithesis' SDKs. */
-export async function mountSdkOutput(model: ComposeModel, output: SdkOutput, directory: string): Promise<void> {
+export async function mountSdkOutput(
+  model: ComposeModel,
+  output: SdkOutput,
+  directory: string,
+): Promise<void> {
   await openForContainers(output, await helperImage(), directory);
   for (const [name, service] of Object.entries(model.services)) {
     // Compose prints the variables as a map, even if the file has a list.
