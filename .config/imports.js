@@ -116,7 +116,7 @@ export const LAYERS = {
     'runner/nemesis/faults/process',
     'runner/nemesis/interface',
     'runner/view',
-    ['runner/checkers', 'runner/generators', 'runner/clients'],
+    ['runner/checkers', 'runner/assertions', 'runner/generators', 'runner/clients'],
     ['runner/environment', 'runner/history'],
     'util',
     ['errors.ts', 'version.ts'],

@@ -14,8 +14,10 @@ import { startSystem } from '../scripted/start-system.ts';
 const SERVER = String.raw`open $out, '>', $ENV{ANTITHESIS_SDK_LOCAL_OUTPUT} or die;
   if (mkdir '/tmp/started') {
     syswrite $out, '{"antithesis_assert":{"assert_type":"always","must_hit":true,"hit":true,"condition":false,"message":"first"}}';
-    die "panic\n";
+    syswrite STDOUT, 'torn';
+    exit 1;
   }
+  warn "panic\n";
   $s = IO::Socket::INET->new(LocalPort => 7000, Listen => 5); close $c while $c = $s->accept;`;
 
 function scratch(): string {

@@ -38,10 +38,8 @@ import { attemptEach } from '../../util/attempt-each.ts';
 import { firstAbort } from '../../util/first-abort.ts';
 import { pauseFor } from '../../util/pause-for.ts';
 import { unlessAborted } from '../../util/unless-aborted.ts';
-import { AssertionWatch } from '../assertions/assertion-watch.ts';
 import { ClientNetwork } from '../clients/network/client-network.ts';
 import type { Environment } from '../environment/environment.ts';
-import { timeOfOffset } from '../environment/logs/stamps.ts';
 import type { Mistake } from '../environment/message-relay.ts';
 import type { Assumption } from '../history/assumption.ts';
 import type { NoteRecord } from '../history/event.ts';
@@ -70,6 +68,7 @@ import { ClusterMonitor } from './monitoring/cluster-monitor.ts';
 import { awaitConvergence } from './monitoring/convergence.ts';
 import { CrashMonitor } from './monitoring/crash-monitor.ts';
 import { formCluster } from './monitoring/form-cluster.ts';
+import { recordAssertions } from './monitoring/record-assertions.ts';
 import { recordTopology } from './monitoring/record-topology.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
 import { MemoryMonitor } from './output/memory-monitor.ts';
@@ -121,7 +120,7 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
-  readonly #assertions: AssertionWatch;
+  readonly #assertions: ReturnType<typeof recordAssertions>;
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
@@ -155,11 +154,7 @@ export class Run {
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stallMonitor = new StallMonitor(this.recorder);
-    this.#assertions = new AssertionWatch(
-      environment,
-      (failure) => this.recorder.note(failure),
-      (node, offset) => timeOfOffset(folder.logFile(node), offset),
-    );
+    this.#assertions = recordAssertions(environment, this.recorder, folder);
     this.aids = new AidErrors(this.recorder, parts.policy.adaptsToSystem);
     this.monitor = new ClusterMonitor({
       environment,
@@ -245,7 +240,6 @@ export class Run {
       throw error;
     });
     this.#stallMonitor.start();
-    this.#assertions.follow();
     const checking = setInterval(() => this.#checkSoFar(), CHECK_INTERVAL_MS);
     try {
       await this.#mainPhase();

@@ -7,6 +7,8 @@ import { markIncomplete, takeLastLine } from '../../logs/log-ends.ts';
 import { appendStamps, type Stamp } from '../../logs/stamps.ts';
 import { runCommand } from '../../process/run-command.ts';
 import { temporaryFolder } from '../../process/cleanup/temporary-folder.ts';
+import { isPodman } from './docker-cli.ts';
+import { findTears, insertNewlines } from './torn-lines.ts';
 
 export interface SaveOptions {
   /** Only output after this time, in ISO 8601, is saved. By default everything is saved. */
@@ -54,17 +56,22 @@ async function appendWithStamps(
   { since, now }: SaveOptions,
 ): ReturnType<typeof appendOutput> {
   const args = [...(since === undefined ? [] : ['--since', since]), container];
-  if (now === undefined) return await appendOutput(args, path);
   // The engine also puts timestamps inside long and unfinished lines, where they cannot be distinguished from the text.
   // So the log is saved without timestamps, and a second copy provides the time of each line.
   const folder = await temporaryFolder('seaworthy-log-');
   try {
     const timed = join(folder.path, 'log');
-    const [saved] = await Promise.all([
+    const [saved, copied] = await Promise.all([
       appendOutput(args, path),
       appendOutput(['--timestamps', ...args], timed),
     ]);
-    await copyStamps(timed, path, saved.start, Date.now() - now() / 1e6);
+    const tears = await findTears(path, saved.start, timed);
+    // Podman stores whatever it has read as a piece, so there a short piece is no sign of an exit.
+    if ((saved.failure ?? copied.failure) === undefined && tears.log.length > 0 && !(await isPodman())) {
+      insertNewlines(path, tears.log);
+      insertNewlines(timed, tears.timed);
+    }
+    if (now !== undefined) await copyStamps(timed, path, saved.start, Date.now() - now() / 1e6);
     return saved;
   } finally {
     await folder.remove();
