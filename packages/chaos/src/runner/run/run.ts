@@ -46,7 +46,7 @@ import type { Assumption } from '../history/assumption.ts';
 import type { NoteRecord } from '../history/event.ts';
 import { hasReason, INTERRUPTED, type Reason, type ReasonCode } from '../history/reason.ts';
 import { fileSink, Recorder } from '../history/recorder.ts';
-import { noteOf, type Phase, type Rule } from '../history/run-notes.ts';
+import { noteOf, type Phase, type Rule, type RunEnd } from '../history/run-notes.ts';
 import type { HistoryCheck } from '../verdict/history-check.ts';
 import type { FinalState } from '../verdict/results.ts';
 import { hasRecovered } from '../verdict/rules/liveness.ts';
@@ -69,6 +69,7 @@ import { ClusterMonitor } from './monitoring/cluster-monitor.ts';
 import { awaitConvergence } from './monitoring/convergence.ts';
 import { CrashMonitor } from './monitoring/crash-monitor.ts';
 import { formCluster } from './monitoring/form-cluster.ts';
+import { recordAssertions } from './monitoring/record-assertions.ts';
 import { recordTopology } from './monitoring/record-topology.ts';
 import { NemesisDriver } from './nemesis-driver.ts';
 import { MemoryMonitor } from './output/memory-monitor.ts';
@@ -120,6 +121,7 @@ export class Run {
   readonly #check: HistoryCheck;
   readonly #liveCheck: LiveCheck;
   readonly #stallMonitor: StallMonitor;
+  readonly #assertions: ReturnType<typeof recordAssertions>;
   readonly #rechecks: Rechecks | undefined;
   /** Each is aborted with an error that ends the run, such as a mistake of a client or a checker. */
   readonly #failures: readonly AbortSignal[];
@@ -153,6 +155,7 @@ export class Run {
     this.#check = parts.check;
     this.#liveCheck = new LiveCheck(parts.check, this.recorder);
     this.#stallMonitor = new StallMonitor(this.recorder);
+    this.#assertions = recordAssertions(environment, this.recorder, folder);
     this.aids = new AidErrors(this.recorder, parts.policy.adaptsToSystem);
     this.monitor = new ClusterMonitor({
       environment,
@@ -269,7 +272,7 @@ export class Run {
       async () => this.#parts.guard.close(),
       async () =>
         this.#report('run_failed', ...(await callFinalCheck(this.#experiment, this.#parts.callTimeoutMs))),
-      async () => this.#noteEnd(),
+      async () => this.#noteEnd(await this.#assertions.finish()),
       () => this.recorder.end(),
     ]);
     this.#progress.stop();
@@ -290,7 +293,7 @@ export class Run {
     });
   }
 
-  #noteEnd(): void {
+  #noteEnd(assertions: RunEnd['assertions']): void {
     this.runErrors.push(...environmentReasons(this.#environment));
     this.aids.explain(this, this.#environment, this.#check.view, [...this.#neverUp]);
     this.#report('run_failed', ...this.#parts.guard.problems);
@@ -301,7 +304,7 @@ export class Run {
       isPerformed: this.#isPerformed,
       ratePerSecond: this.#clients.isLimitedByGenerator ? undefined : this.#experiment.ratePerSecond,
     });
-    this.#phase('end', 'the nodes have stopped', { end });
+    this.#phase('end', 'the nodes have stopped', { end: { ...end, ...(assertions && { assertions }) } });
   }
 
   #report(code: ReasonCode, ...messages: readonly string[]): void {
