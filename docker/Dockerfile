@@ -25,7 +25,7 @@ RUN set -e; \
 FROM ${BASE_IMAGE} AS server
 ARG VERSION=0.6.0
 ARG REVISION=unknown
-# The address of the repository; see docs/internals/publishing.md.
+# The address of the repository; see docs/internals/development.md#publishing.
 ARG SOURCE=""
 LABEL org.opencontainers.image.title="seaworthy-server" \
       org.opencontainers.image.description="A linearizable, durable key-value server on Raft" \

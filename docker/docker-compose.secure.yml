@@ -5,7 +5,7 @@
 #   export SEAWORTHY_PASSWORD=$(docker compose exec -T n1 cat /secrets/root-password)
 #   docker compose run --rm client put greeting hello
 #
-# More: docs/operating/compose.md.
+# More: docs/operating/deploy.md#docker-compose.
 
 x-node: &node
   environment:

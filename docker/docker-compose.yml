@@ -3,7 +3,7 @@
 #   docker compose -f docker/docker-compose.yml up --build
 #
 # Clients connect to 127.0.0.1:7400 (n1), 7401 (n2) and 7402 (n3). BASE_IMAGE chooses another base than the official image of Node.js.
-# TLS, users, backups, the archive and restore: docs/operating/compose.md.
+# TLS, users, backups, the archive and restore: docs/operating/deploy.md#docker-compose.
 
 x-build: &build
   context: ..

@@ -139,7 +139,7 @@ it('the pattern of nightly tests in .ci/passed.sh matches exactly the files of t
 });
 
 it('the manual names every kind of test file', () => {
-  const page = read('docs/internals/testing.md');
+  const page = read('docs/internals/development.md');
   const kinds = new Set(listed.flatMap(({ file }) => basename(file).split('.').slice(1, -2)));
   expect([...kinds].filter((kind) => !page.includes(`\`*.${kind}.`))).toEqual([]);
 });

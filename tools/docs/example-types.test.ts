@@ -61,7 +61,7 @@ it(
     };
     await writeFile(
       join(project, 'manual.json'),
-      ManualPage.read('guides/runtimes.md').blocks('json')[0] ?? '',
+      ManualPage.read('reference/client.md#runtimes-and-bundlers').blocks('json')[0] ?? '',
     );
     await writeFile(join(project, 'tsconfig.json'), JSON.stringify(config));
     await writeFile(join(project, 'inline.mts'), INLINE_SYSTEMS);

@@ -1,6 +1,6 @@
 import { posix } from 'node:path';
 
-import { codeSpans } from '@seaworthy/test-support';
+import { anchorOf, codeSpans } from '@seaworthy/test-support';
 import { describe, expect, it } from 'vitest';
 
 import { files, findings, pages, read } from '../checks/repository-files.test.support.ts';
@@ -27,8 +27,7 @@ function linksOf(page: string): string[] {
 function anchorsOf(page: string): Set<string> {
   const anchors = new Set<string>();
   for (const [, heading = ''] of withoutFences(read(page)).matchAll(/^#+ +(.*)$/gm)) {
-    const text = heading.replaceAll(/\]\([^)]*\)/g, '').toLowerCase();
-    const slug = text.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+    const slug = anchorOf(heading);
     let anchor = slug;
     for (let count = 1; anchors.has(anchor); count++) anchor = `${slug}-${count}`;
     anchors.add(anchor);

@@ -15,8 +15,8 @@ const [ACCESS, BACKUPS, MEMBERS, RECOVERY, TLS, FROM_ETCD] = [
   'operating/access.md',
   'operating/backups.md',
   'operating/members.md',
-  'operating/recovery.md',
-  'operating/tls.md',
+  'operating/backups.md#recovery',
+  'operating/access.md#tls',
   'guides/from-etcd.md',
 ] as const;
 

@@ -10,7 +10,7 @@ const MODULES = fileURLToPath(new URL('../../node_modules', import.meta.url));
 const RUNNER = fileURLToPath(new URL('run-programs.test.support.mjs', import.meta.url));
 
 /** The compiler's settings are those that the manual recommends. They only check the types. */
-const [TSCONFIG = ''] = ManualPage.read('guides/runtimes.md').blocks('json');
+const [TSCONFIG = ''] = ManualPage.read('reference/client.md#runtimes-and-bundlers').blocks('json');
 
 const GLOBALS = `declare const kv: import('@seaworthy/client').Client;`;
 

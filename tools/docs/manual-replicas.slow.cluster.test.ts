@@ -10,10 +10,10 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
 const TUTORIAL = ManualPage.read('guides/replicate-a-service.md');
-const RUNNING = ManualPage.read('guides/run-replicas.md');
+const RUNNING = ManualPage.read('reference/replica.md#running-replicas');
 const [COUNTER = '', MACHINE = '', SERVICE = '', MACHINE_TEST = '', FIX = ''] = TUTORIAL.blocks('js');
 const MENDED_MACHINE = MACHINE.replace(/snapshot\(\)[^]*/, `${FIX}}`);
-const [SEATS = '', RETRY = ''] = ManualPage.read('guides/state-machine-rules.md').blocks('js');
+const [SEATS = '', RETRY = ''] = ManualPage.read('guides/replicate-a-service.md#rules-for-a-state-machine').blocks('js');
 const [MEMBER = ''] = RUNNING.blocks('js');
 const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] = RUNNING.section('Upgrading replicas').blocks('js');
 const [OLD_COUNTER = ''] = /^class [^]*?^\}\n/m.exec(COUNTER) ?? [];

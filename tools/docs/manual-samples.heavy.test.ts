@@ -53,6 +53,6 @@ describe('the samples of the manual', () => {
   });
 
   it('define a model', async () => {
-    expect(await runSample(ManualPage.read('reference/checker-models.md'))).toBe('valid\n');
+    expect(await runSample(ManualPage.read('reference/checker.md#models-of-the-checker'))).toBe('valid\n');
   });
 });

@@ -42,9 +42,9 @@ describe('the shell sessions of the manual print the output that is shown', () =
     .skipIf(!hasCurl)
     .each([
       'start.md',
-      'guides/transactions.md',
+      'reference/client.md#transactions',
       'reference/http.md',
-      'reference/lines.md',
+      'reference/http.md#line-protocol',
       'reference/errors.md',
     ])('%s', async (path) => {
     const port = await freePort();

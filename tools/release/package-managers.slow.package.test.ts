@@ -15,7 +15,7 @@ import { codeSpans, ManualPage } from '@seaworthy/test-support';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const guide = ManualPage.read('guides/install.md').section('Into your project');
+const guide = ManualPage.read('start.md#installing').section('Into your project');
 
 /**
  * `program` is the path of the package manager among the installed tools. `run` is the prefix with which it runs a

@@ -1,5 +1,5 @@
 // Runs the chart and the manifest in a real Kubernetes, while clients write to the store; see
-// docs/internals/scenarios.md.
+// docs/internals/development.md#operational-scenarios.
 // npx nx run tools:kubernetes [--only NAME,…] [--keep] [--down] [--from CHECKOUT] [--programs DIR]
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';

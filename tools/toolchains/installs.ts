@@ -35,7 +35,7 @@ test "$(docker exec $name seaworthy --timeout 60s get greeting)" = hello`;
 }
 
 function commandsWith(text: string): string {
-  const block = ManualPage.read('guides/install.md')
+  const block = ManualPage.read('start.md#installing')
     .blocks('sh')
     .find((commands) => commands.includes(text));
   if (block === undefined) throw new Error(`the guide to installing has no commands with "${text}"`);

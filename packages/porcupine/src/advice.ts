@@ -10,7 +10,7 @@ import type { CheckResult, PartitionResult } from './result.ts';
 const OF_JEPSEN: ReadonlySet<HistoryFormat | undefined> = new Set(['edn', 'jepsen-txt', 'jepsen-log']);
 
 /**
- * For each model, the condition under which its fast path applies. Keep in step with docs/reference/checker-models.md.
+ * For each model, the condition under which its fast path applies. Keep in step with docs/reference/checker.md#models-of-the-checker.
  */
 const QUICK: Readonly<Record<string, string>> = {
   register: 'every value is written once, and every refused cas returns the current value',

@@ -16,10 +16,10 @@ function operationsOf(model: BuiltInModel): string[] {
 }
 
 describe('the manual', () => {
-  const models = ManualPage.read('reference/checker-models.md');
+  const models = ManualPage.read('reference/checker.md#models-of-the-checker');
 
   it('lists the input formats', () => {
-    const formats = ManualPage.read('reference/checker-formats.md').section('Formats');
+    const formats = ManualPage.read('reference/checker.md#input-formats-of-the-checker').section('Formats');
     expect(formats.names()).toEqual([...HISTORY_FORMATS].sort());
   });
 

@@ -10,7 +10,7 @@ import { chunksOf, DIRECTORY, load } from './testing/opened.test.support.ts';
 import { SimulatedFileSystem } from './testing/simulated-file-system.ts';
 
 /*
- * These tests read the bytes as docs/internals/storage-format.md describes them, without using any of the code that
+ * These tests read the bytes as docs/internals/formats.md describes them, without using any of the code that
  * writes them. If a test fails, the format has changed, and the format's version number must change too.
  */
 
@@ -41,7 +41,7 @@ describe('format 1', () => {
   it('writes the identity file that the manual shows', async () => {
     const text = bytesOf(await written(), 'identity').toString();
     const document = await readFile(
-      new URL('../../../docs/internals/storage-format.md', import.meta.url),
+      new URL('../../../docs/internals/formats.md', import.meta.url),
       'utf8',
     );
     expect(document).toContain(text);

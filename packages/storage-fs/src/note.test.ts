@@ -45,7 +45,7 @@ describe('the note', () => {
     const text = Buffer.from((await withNote('{"any":"bytes"}')).contents(NOTE)).toString();
     expect(text).toBe(`${body}\ncrc32 ${checksum}\n`);
     expect(
-      await readFile(new URL('../../../docs/internals/storage-format.md', import.meta.url), 'utf8'),
+      await readFile(new URL('../../../docs/internals/formats.md', import.meta.url), 'utf8'),
     ).toContain(text);
   });
 

@@ -8,7 +8,7 @@ const directory = new URL('../../../docker/monitoring/', import.meta.url);
 
 it('the alerts and the dashboard query only metrics that exist', () => {
   const known = new Set(
-    [...read('docs/reference/metrics.md').matchAll(/^\| `(\w+)/gm)].map(([, name]) => name),
+    [...read('docs/operating/monitoring.md').matchAll(/^\| `(\w+)/gm)].map(([, name]) => name),
   );
   const dashboard = JSON.parse(read('docker/monitoring/grafana-dashboard.json')) as {
     panels: { type: string; title: string; targets?: { expr: string }[] }[];

@@ -1,4 +1,4 @@
-// A library must not change the global state of its user's process. `docs/internals/own-implementations.md` gives the
+// A library must not change the global state of its user's process. `docs/internals/architecture.md#code-that-replaces-a-library` gives the
 // reason for each exception.
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -12,7 +12,7 @@ import { expect } from 'vitest';
 export const UNWRITTEN = 'DESCRIBE THIS';
 
 export interface Table {
-  /** The second-level heading above the table. */
+  /** The nearest heading above the table. */
   readonly section: string;
   header: string[];
   rows: string[][];
@@ -32,7 +32,7 @@ export class PageTables {
     this.#parts = readFileSync(this.#file, 'utf8')
       .split(/^((?:\|.*\n)+)/m)
       .map((text) => {
-        section = text.match(/(?<=^## ).*/gm)?.at(-1) ?? section;
+        section = text.match(/(?<=^##+ ).*/gm)?.at(-1) ?? section;
         if (!text.startsWith('|')) return text;
         const lines = text.trimEnd().split('\n');
         const [header = [], alignment = [], ...rows] = lines.map((line) =>

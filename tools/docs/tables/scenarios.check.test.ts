@@ -30,7 +30,7 @@ it('the index of Raft’s scenarios has every lab test', async () => {
 });
 
 it('the manual says what every kind of misbehaving client does', async () => {
-  const page = new PageTables('docs/internals/hostile-clients.md');
+  const page = new PageTables('docs/internals/development.md');
   page.first('kind').rows = Object.entries(KINDS).map(([name, { does }]) => [code(name), does]);
   await page.expectUpToDate();
 });

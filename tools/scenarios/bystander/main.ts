@@ -1,4 +1,4 @@
-// Checks that large work does not starve small requests; see docs/internals/scenarios.md.
+// Checks that large work does not starve small requests; see docs/internals/development.md#operational-scenarios.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';

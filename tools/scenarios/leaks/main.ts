@@ -1,5 +1,5 @@
 // The leak test: a cluster and a client must retain no more resources after 10 N rounds of a mixed load than after N
-// rounds. See docs/internals/memory.md.
+// rounds. See docs/internals/architecture.md#keeping-memory-flat.
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

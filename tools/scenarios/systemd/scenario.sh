@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs in the container of tools/scenarios/systemd/check.sh. Node n1 is set up by the commands of docs/operating/systemd.md, as written;
+# Runs in the container of tools/scenarios/systemd/check.sh. Node n1 is set up by the commands of docs/operating/deploy.md#systemd, as written;
 # n2 and n3 are copies of its unit in network namespaces.
 set -Eeuo pipefail
 [ "${container:-}" = docker ] || { echo 'only for the container of tools/scenarios/systemd/check.sh'; exit 1; }
@@ -10,7 +10,7 @@ ln -s /repository/docker /repository/packages .
 # The shell block number $2 (default: the first) under the heading $1.
 block() {
   awk -v title="## $1" -v wanted="${2:-1}" '/^## / { inside = ($0 == title) } /^```$/ { code = 0 }
-    code && count == wanted; inside && /^```sh$/ { code = 1; count++ }' /repository/docs/operating/systemd.md
+    code && count == wanted; inside && /^```sh$/ { code = 1; count++ }' /repository/docs/operating/deploy.md#systemd
 }
 await() {
   for _ in $(seq 600); do "$@" >/dev/null 2>&1 && return; sleep 0.2; done

@@ -1,7 +1,7 @@
 export { positive } from './flags.ts';
 export { freeBasePort, freePort, freePorts } from './free-ports.ts';
 export { inBatches, inParallel } from './in-parallel.ts';
-export { codeSpans, ManualPage } from './manual.ts';
+export { anchorOf, codeSpans, ManualPage } from './manual.ts';
 export { liveBytes, useUpSlab } from './live-bytes.ts';
 export { inMib, median, MIB, p99, round, sum } from './numbers.ts';
 export { commandArgs, IS_BUILT, moduleOf, NODE_FLAGS, programArgs } from './program-args.ts';

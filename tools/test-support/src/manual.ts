@@ -8,20 +8,34 @@ export class ManualPage {
     this.text = text;
   }
 
-  /** @param path relative to `docs/`. */
-  static read(path: string): ManualPage {
-    return ManualPage.of(readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8'));
+  /** @param link relative to `docs/`. With an anchor, only that section is read. */
+  static read(link: string): ManualPage {
+    const [path = '', anchor] = link.split('#');
+    const page = ManualPage.of(readFileSync(new URL(`../../../docs/${path}`, import.meta.url), 'utf8'));
+    return anchor === undefined ? page : page.#under(link, (heading) => anchorOf(heading) === anchor);
   }
 
   static of(markdown: string): ManualPage {
     return new ManualPage(markdown);
   }
 
-  /** The text under a second-level heading, including its subsections. */
+  /** The first section with this heading, including its subsections. */
   section(heading: string): ManualPage {
-    const found = this.text.split(/^## /m).find((part) => part.startsWith(`${heading}\n`));
-    if (found === undefined) throw new Error(`the page has no section "${heading}"`);
-    return new ManualPage(found);
+    return this.#under(heading, (found) => found === heading);
+  }
+
+  #under(name: string, isWanted: (heading: string) => boolean): ManualPage {
+    // Code blocks are matched too, so that a comment of a shell is not taken for a heading.
+    const headings = this.text
+      .matchAll(/^ *(`{3,}).*\n[^]*?^ *\1$|^(#+) (.*)$/gm)
+      .flatMap(({ index, 2: marks, 3: title = '' }) =>
+        marks === undefined ? [] : [{ index, level: marks.length, title }],
+      )
+      .toArray();
+    const first = headings.find(({ title }) => isWanted(title));
+    if (first === undefined) throw new Error(`the manual has no section "${name}"`);
+    const next = headings.find(({ index, level }) => index > first.index && level <= first.level);
+    return new ManualPage(this.text.slice(first.index, next?.index));
   }
 
   /**
@@ -48,6 +62,12 @@ export class ManualPage {
     const fenced = new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\``, 'gm');
     return [...this.text.matchAll(fenced)].map(([, code = '']) => code);
   }
+}
+
+/** The anchor that GitHub gives a heading, unless an earlier heading of the page has the same one. */
+export function anchorOf(heading: string): string {
+  const text = heading.replaceAll(/\]\([^)]*\)/g, '').toLowerCase();
+  return text.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
 }
 
 /** The texts between backticks. */

@@ -20,7 +20,7 @@ describe('the memory budget of a node', () => {
   });
 
   it('matches the figures in the manual', () => {
-    const page = ManualPage.read('operating/sizing.md').text;
+    const page = ManualPage.read('operating/deploy.md#sizing').text;
     const rows = [...page.matchAll(/^\| +([\d,]+) MiB \| +([\d,]+) MiB \| +([\d,]+) MiB \|$/gm)];
     expect(rows).toHaveLength(6);
     for (const row of rows) {

@@ -73,7 +73,7 @@ describe('a cluster of one node', () => {
       stateHash: expect.stringMatching(/^[0-9a-f]{64}$/) as string,
     });
     const metrics = await (await fetch(`${server.clientUrl}/metrics`)).text();
-    const documented = ManualPage.read('reference/metrics.md').text;
+    const documented = ManualPage.read('operating/monitoring.md#metrics').text;
     const named = (text: string, pattern: RegExp): Set<string | undefined> =>
       new Set([...text.matchAll(pattern)].map(([, name]) => name));
     // These metrics are absent without peers, without a quota, or before the first refusal.

@@ -20,7 +20,7 @@ export interface MetricSources extends EtcdMetricSources, Pick<MemberMetricSourc
 
 const MS_PER_SECOND = 1000;
 
-/** Metrics that are read when they are scraped; docs/reference/metrics.md lists them. */
+/** Metrics that are read when they are scraped; docs/operating/monitoring.md#metrics lists them. */
 export class Metrics {
   readonly #registry = new MetricRegistry();
 

@@ -15,7 +15,7 @@ export interface CommandEntry extends SessionKey {
   readonly payload: Uint8Array;
 }
 
-/** An entry that a replica writes into the log. docs/internals/replica-format.md describes the encoding. */
+/** An entry that a replica writes into the log. docs/internals/formats.md#what-a-replica-stores describes the encoding. */
 export type ReplicaEntry =
   | CommandEntry
   | { readonly type: 'open-session'; readonly isInternal: boolean; readonly time?: number | undefined }

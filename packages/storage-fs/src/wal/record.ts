@@ -5,7 +5,7 @@ import { isNodeId } from '@seaworthy/core/internal';
 
 import { align8, readUint53, writeUint53 } from './numbers.ts';
 
-/** See docs/internals/storage-format.md. Every record begins with a header of this size, at a multiple of eight. */
+/** See docs/internals/formats.md. Every record begins with a header of this size, at a multiple of eight. */
 export const RECORD_HEADER_BYTES = 24;
 /** The term and the index, which precede an entry's data. */
 export const ENTRY_PREFIX_BYTES = 16;

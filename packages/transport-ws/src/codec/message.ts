@@ -114,7 +114,7 @@ function encodedEntriesSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** Encodes one message; docs/internals/peer-protocol.md has the layout. */
+/** Encodes one message; docs/internals/formats.md#peer-protocol-version-2 has the layout. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(encodedMessageSize(message));
   writeMessage(writer, message);

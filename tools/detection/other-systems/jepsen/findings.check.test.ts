@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 
 import { FINDINGS, FOLDER } from './findings.ts';
 
-const page = ManualPage.read('guides/jepsen-findings.md');
+const page = ManualPage.read('reference/chaos-detection.md#jepsens-findings-found-again');
 const rows = page.rows('system').map((cells) => cells.join(' '));
 
 it("the examples folder, the manual's page and the detection suite list the same Jepsen findings", () => {

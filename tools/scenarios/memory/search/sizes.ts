@@ -1,7 +1,7 @@
 import { SeededRandom } from '@seaworthy/core/testing';
 import { MIB } from '@seaworthy/test-support';
 
-/** The default limits of docs/reference/limits.md. */
+/** The default limits of docs/reference/errors.md#limits. */
 export const LIMITS = {
   keyBytes: 65_536,
   valueBytes: 1.5 * MIB,

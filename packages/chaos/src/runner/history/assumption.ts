@@ -1,5 +1,5 @@
 /**
- * The questions that only the user can answer. `docs/reference/chaos-verdicts.md` lists the declaration that answers
+ * The questions that only the user can answer. `docs/concepts/how-a-run-works.md#verdicts-of-a-chaos-run` lists the declaration that answers
  * each. `without_outages` and `late_set_up` occur only in stored runs of earlier releases.
  */
 export const ASSUMPTION_CODES = [

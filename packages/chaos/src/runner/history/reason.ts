@@ -1,4 +1,4 @@
-/** Why a run is not valid. `docs/guides/unknown-verdicts.md` has the remedy for each code. */
+/** Why a run is not valid. `docs/concepts/how-a-run-works.md#when-the-verdict-is-unknown` has the remedy for each code. */
 export const REASON_CODES = [
   'violation',
   'too_few_operations',

@@ -22,7 +22,7 @@ it.skipIf(!HAS_REDIS)(
     );
     await writeFile(
       join(cwd, 'sample.mjs'),
-      ManualPage.read('guides/write-a-fault.md').blocks('js')[0] ?? '',
+      ManualPage.read('reference/chaos-faults.md#write-a-fault').blocks('js')[0] ?? '',
     );
     const run = new TestProcess(process.execPath, [CLI, 'run', 'sample.mjs', '--store', 'store'], { cwd });
     await run.exited({ timeoutMs: RUN_MS });

@@ -9,7 +9,7 @@ import type { Json } from '../history/operation.ts';
 import { judge, runWorkload } from '../run/load/run-workload.test.support.ts';
 import { defineWorkload, type Workload } from './workload.ts';
 
-const page = ManualPage.read('guides/write-a-workload.md');
+const page = ManualPage.read('reference/chaos-workloads.md#write-a-workload');
 
 it.each([
   ['valid', 0],

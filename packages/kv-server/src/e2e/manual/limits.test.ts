@@ -108,7 +108,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
 };
 
 it('the limits in the manual match the constants in the code', () => {
-  const listed = ManualPage.read('reference/limits.md')
+  const listed = ManualPage.read('reference/errors.md#limits')
     .rows()
     .map(([what = '', limit = '']) => [what, LIMITS[what] === null ? null : quantitiesIn(limit)]);
   expect(Object.fromEntries(listed)).toEqual(LIMITS);

@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 
 import { startTestCluster } from '../../test-cluster/index.ts';
 
-const page = ManualPage.read('reference/native-protocol.md');
+const page = ManualPage.read('internals/formats.md#native-protocol');
 
 interface RawClient extends AsyncDisposable {
   readonly welcome: Buffer;

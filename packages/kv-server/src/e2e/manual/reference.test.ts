@@ -57,7 +57,7 @@ it("the manual's page on monitoring lists every condition", async () => {
 });
 
 it("the manual's page on the line protocol lists every operation with its fields", () => {
-  const listed = ManualPage.read('reference/lines.md')
+  const listed = ManualPage.read('reference/http.md#line-protocol')
     .rows('`op`')
     .map((row) => row.map((cell) => sorted(codeSpans(cell))));
   const actual = [...LINE_OPERATIONS].map(([op, { fields }]) => {
@@ -73,7 +73,7 @@ it("the manual's page on the line protocol lists every operation with its fields
 });
 
 describe("the manual's page on seaworthy-server", () => {
-  const page = ManualPage.read('reference/server-cli.md');
+  const page = ManualPage.read('reference/configuration.md#the-seaworthy-server-command');
   const program = commandArgs('seaworthy-server');
   const outputOf = async (...args: string[]): Promise<string> =>
     (await promisify(execFile)(process.execPath, [...program, ...args])).stdout;

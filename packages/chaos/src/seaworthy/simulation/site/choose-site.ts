@@ -8,7 +8,7 @@ type Limits = Pick<Site, 'roundTripMs' | 'syncMs'>;
 /** The manual asks for an election timeout of at least this many round trips. */
 const ROUND_TRIPS_PER_TIMEOUT = 4;
 const QUICKEST: Limits = { roundTripMs: 0.2, syncMs: 0.1 };
-/** The limits of docs/operating/sizing.md. */
+/** The limits of docs/operating/deploy.md#sizing. */
 const SLOWEST: Limits = { roundTripMs: 1_000, syncMs: 200 };
 /** The zones of one region, with cloud disks. */
 const NEAR: Limits = { roundTripMs: 10, syncMs: 5 };

@@ -1,4 +1,4 @@
-// The time bounds from the section "Distant members" in docs/operating/sizing.md. They are deliberately not imported
+// The time bounds from the section "Distant members" in docs/operating/deploy.md#sizing. They are deliberately not imported
 // from the server, because they would then share its mistakes.
 import type { Site } from '../../../simulator/engine/plan.ts';
 

@@ -1,5 +1,5 @@
 // The model of users, roles, tokens and alarms. It follows `docs/operating/access.md`, and the sections "Users" and
-// "Alarms" of `docs/reference/etcd-api.md`.
+// "Alarms" of `docs/guides/from-etcd.md#etcd-api`.
 import type { Change, Permission, When } from './request.ts';
 import { ROOT } from './rights.ts';
 import { refuseIf, type State, type Token } from './state.ts';

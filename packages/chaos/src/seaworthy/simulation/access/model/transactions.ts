@@ -1,5 +1,5 @@
-// The model of keys and leases, with their limits. It follows `docs/reference/limits.md`, and the section "Memory" of
-// `docs/operating/sizing.md`.
+// The model of keys and leases, with their limits. It follows `docs/reference/errors.md#limits`, and the section "Memory" of
+// `docs/operating/deploy.md#sizing`.
 import type { Action, Comparison, KeyRange, Transaction } from '@seaworthy/client/wire';
 
 import { describeItem, list } from './answers.ts';
