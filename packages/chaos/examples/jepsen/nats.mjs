@@ -1,6 +1,7 @@
 // "NATS 2.12.1" (Jepsen, 2025), https://jepsen.io/analyses/nats-2.12.1
 // JetStream acknowledges a message at once, but syncs only every two minutes, so a power loss can lose the message.
 // There is no safe variant, because `sync_interval: always` needs NATS 2.10, and Debian 12 has 2.9.
+// `--nemesis kill-all` is a control experiment, which ends the same processes without a power loss.
 import { setTimeout } from 'node:timers/promises';
 
 import { jetstream, jetstreamManager } from '@nats-io/jetstream';

@@ -1,4 +1,6 @@
 // "Jepsen: RabbitMQ" (2014), https://aphyr.com/posts/315-call-me-maybe-rabbitmq
+// The example has two nodes, because with three, the partition handling `autoheal` can hang after a partition. It uses
+// only the faults of the group `single`, because RabbitMQ's database, Mnesia, may not start again after power losses.
 import { defineTest, workloads } from '@seaworthy/chaos/runner';
 import amqp from 'amqplib';
 

@@ -1,5 +1,10 @@
 // "Jepsen: Zookeeper" (2013), https://aphyr.com/posts/291-jepsen-zookeeper
 // The analysis found no bug, but notes that reads may be stale. That is ZooKeeper's documented design.
+// The safe variant can meet two known bugs of ZooKeeper 3.8.0. A follower that is killed between saving the leader's
+// snapshot and saving its epoch never starts again, and logs "The current epoch, 2, is older than the last zxid"
+// (https://github.com/apache/zookeeper/pull/1109). `--nemesis sequence-power-losses,power-loss-all` provokes that. A
+// follower also saves its new epoch before the writes that it has just received, which can lose committed writes
+// (https://github.com/apache/zookeeper/pull/2111).
 import { promisify } from 'node:util';
 
 import { connectLines, defineTest } from '@seaworthy/chaos/runner';
