@@ -25,13 +25,13 @@ function declaration(library: string, name: string): string {
 
 describe('the reference of the libraries', () => {
   it.each([
-    ['core', 'RaftErrorCode', 'core.md'],
-    ['transport-ws', 'TransportErrorCode', 'transport.md'],
-    ['storage-fs', 'StorageErrorCode', 'storage.md'],
-    ['porcupine', 'HistoryErrorCode', 'checker-formats.md'],
-    ['chaos', 'ChaosErrorCode', 'chaos-library.md'],
-  ])('lists the error codes of %s', (library, type, page) => {
+    ['core', 'RaftErrorCode', 'guides/embed-raft.md#raft-errors'],
+    ['transport-ws', 'TransportErrorCode', 'guides/embed-raft.md#transport-errors'],
+    ['storage-fs', 'StorageErrorCode', 'guides/embed-raft.md#storage-errors'],
+    ['porcupine', 'HistoryErrorCode', 'reference/checker.md#errors'],
+    ['chaos', 'ChaosErrorCode', 'reference/chaos-test-file.md#errors'],
+  ])('lists the error codes of %s', (library, type, section) => {
     const codes = declaration(library, type).match(/(?<=')\w+(?=')/g) ?? [];
-    expect(ManualPage.read(`reference/${page}`).section('Errors').names()).toEqual(codes.sort());
+    expect(ManualPage.read(section).names()).toEqual(codes.sort());
   });
 });

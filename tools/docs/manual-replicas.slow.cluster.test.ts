@@ -10,12 +10,13 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const IDS = ['a', 'b', 'c'];
 
 const TUTORIAL = ManualPage.read('guides/replicate-a-service.md');
-const RUNNING = ManualPage.read('reference/replica.md#running-replicas');
+const REFERENCE = ManualPage.read('reference/replica.md');
 const [COUNTER = '', MACHINE = '', SERVICE = '', MACHINE_TEST = '', FIX = ''] = TUTORIAL.blocks('js');
 const MENDED_MACHINE = MACHINE.replace(/snapshot\(\)[^]*/, `${FIX}}`);
-const [SEATS = '', RETRY = ''] = ManualPage.read('guides/replicate-a-service.md#rules-for-a-state-machine').blocks('js');
-const [MEMBER = ''] = RUNNING.blocks('js');
-const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] = RUNNING.section('Upgrading replicas').blocks('js');
+const [RETRY = ''] = TUTORIAL.section('Retry with a session').blocks('js');
+const [MEMBER = ''] = REFERENCE.section('Running replicas').blocks('js');
+const [NEW_COUNTER = '', RESET = '', UPGRADE_TEST = ''] =
+  REFERENCE.section('Upgrading replicas').blocks('js');
 const [OLD_COUNTER = ''] = /^class [^]*?^\}\n/m.exec(COUNTER) ?? [];
 const IMPORT_SIMULATE = `import { simulate } from '@seaworthy/chaos/simulator';\n`;
 
@@ -134,7 +135,21 @@ describe.concurrent('the guides to replicas', () => {
     expect(await test('mended', MENDED_MACHINE)).toMatchObject({ code: 0 });
   });
 
-  it('show a state machine and a retry loop that follow the rules', async () => {
+  it('show a retry loop that never runs a command twice', async () => {
+    const seats = `class Seats {
+      owners = new Map();
+      apply({ seat, owner }, { index }) {
+        if (this.owners.has(seat)) return { heldBy: this.owners.get(seat) };
+        this.owners.set(seat, owner);
+        return { token: index };
+      }
+      snapshot() {
+        return [...this.owners];
+      }
+      restore(owners) {
+        this.owners = new Map(owners);
+      }
+    }`;
     const simulation = `await simulate({
       stateMachine: () => new Seats(),
       async workload({ id, round, replica, shared }) {
@@ -144,11 +159,11 @@ describe.concurrent('the guides to replicas', () => {
       },
       seeds: 1,
     });`;
-    expect(await run(IMPORT_SIMULATE + SEATS + RETRY + simulation)).toEqual({ code: 0, output: '' });
+    expect(await run(IMPORT_SIMULATE + seats + RETRY + simulation)).toEqual({ code: 0, output: '' });
   });
 
   it('show how to back up, restore and recover a counter', async () => {
-    const section = RUNNING.section('Backing up and recovering replicas');
+    const section = REFERENCE.section('Backing up and recovering replicas');
     const [backup = '', restore = '', look = '', recover = ''] = section.blocks('js');
     const { code, output } = await run(`import { startReplica } from '@seaworthy/replica';
       ${OLD_COUNTER}

@@ -28,7 +28,10 @@ export interface WebSocketTransportOptions extends Partial<Omit<PeerHooks, 'fact
    * an answer only to the questions that `mayAsk` allows.
    */
   readonly optionalSecret?: { readonly mayAsk: (question: unknown) => boolean };
-  /** The facts that are sent to every peer in the handshake. If this is a function, it is called for each handshake. */
+  /**
+   * The facts that are sent to every peer in the handshake. If this is a function, it is called for each handshake. In
+   * the fact `peerAddress`, a node can report its own `host:port`.
+   */
   readonly facts?: PeerFacts | PeerHooks['facts'];
   readonly clock: Clock;
   /**

@@ -32,6 +32,10 @@ interface Rejections {
  * Guards against a member that rejoins under the same id with an empty or older disk. Raft assumes that this never
  * happens, because the vote of such a member can elect a leader that lacks committed entries (Raft §5.4.1). The guard
  * only reports problems and drops messages, and the protocol tolerates dropped messages at any time.
+ *
+ * A loss goes unnoticed if the node has an older copy of its disk, if the candidate's log is empty too, if the node has
+ * forgotten its vote and votes again in the same term, or if the leader had not yet reported the lost entries as
+ * committed.
  */
 export class DataLossGuard {
   readonly #raft: Raft;

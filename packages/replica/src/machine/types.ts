@@ -49,7 +49,7 @@ export interface BinaryStateMachine<Result = unknown>
   /**
    * Whether `apply` gets several entries at a time. Batches end at different entries on different members, and results
    * are encoded only after the call. A result must therefore be a copy of anything that a later entry may change.
-   * Default false.
+   * A batch has up to 32 entries, or 256 in a recovery. Default false.
    */
   readonly takesBatches?: boolean;
   /** Returns one result for each entry. Each `data` is a copy, which the state may keep. */

@@ -152,6 +152,8 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
   /**
    * A linearizable read: calls `query` once the local state has everything that was acknowledged before this call.
    * Resolves with a deep copy of what `query` returns, which must not contain functions or instances of your classes.
+   * It may contain primitives, plain objects, arrays, `Map`, `Set`, `Date`, `Buffer`, `ArrayBuffer` and typed arrays.
+   * Like the `work` of {@link Replica.whileLeader}, `query` runs in the `AsyncLocalStorage` context of its caller.
    */
   read<Value>(query: (stateMachine: Machine) => Value, options?: CallOptions): Promise<Value>;
   /** Opens a session for a client that retries through other members. */
@@ -196,6 +198,9 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
    * cause if the replica fails.
    */
   readonly closed: Promise<void>;
-  /** Waits for the calls in flight, hands over leadership, and closes the disk and the network. Safe to call twice. */
+  /**
+   * Gives the calls in flight 2.5 seconds to finish, hands over leadership, and closes the disk and the network. Safe to
+   * call twice.
+   */
   stop(): Promise<void>;
 }

@@ -25,7 +25,12 @@ const STEPS_PER_RUN = 300;
 
 /**
  * Runs a state machine and its clients on a simulated cluster, under faults of network, disks, clocks and members.
- * Resolves with what was exercised.
+ * Resolves with what was exercised. It also works with fake timers, in concurrent tests and in worker threads. Without
+ * `timeLimitMs`, it does the same amount of work on every computer.
+ *
+ * Any three consecutive seeds include a quiet time, a restore and a recovery. The whole state is copied several times
+ * for each command, so keep it small. An endless loop that never calls the simulation cannot be interrupted, unless it
+ * is at the very start of the workload.
  *
  * @throws {SimulationError} for the first seed that fails, with its run shrunk.
  * @throws {ChaosError} `bad_arguments` for options that make no sense.

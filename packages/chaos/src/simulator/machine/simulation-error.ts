@@ -1,6 +1,21 @@
 import { ChaosError } from '../../errors.ts';
 
-/** The kinds of mistake that a simulation can find. */
+/**
+ * The kinds of mistake that a simulation can find.
+ *
+ * - `nondeterminism`: the state machine used a clock, randomness, a timer, or the local time zone or locale.
+ * - `state-machine`: a method threw, did not end, or returned a promise or a value that JSON cannot represent.
+ * - `snapshot`: a restored snapshot differs from the original, or answers a command or a read differently.
+ * - `divergence`: at the same log index, two members differ in a result, a read, a field, the snapshot or the digest.
+ * - `batching`: the machine sets `takesBatches`, and depends on which entries `apply` gets together.
+ * - `changed-outside-apply`: a query of `read`, an invariant or a client changed the state.
+ * - `invariant`, `at-end`, `assertion`: an invariant or `atEnd` failed, or the workload threw.
+ * - `linearizability`, `model`: the history does not fit the model, or the model threw or has a mistake.
+ * - `workload`: the workload cannot be replayed, or does not end.
+ * - `nothing-exercised`: no command was applied, or the checker could not decide any history.
+ * - `rebuild`: no cluster could be restored from a backup or recovered from a disk.
+ * - `crash`: a replica stopped although no fault explains it.
+ */
 export type SimulationProperty =
   | 'nondeterminism'
   | 'state-machine'

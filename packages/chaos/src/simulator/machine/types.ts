@@ -15,7 +15,11 @@ export interface SimulatedClient<Machine extends AnyStateMachine, Shared = undef
   readonly random: Random;
   /**
    * The members of the cluster. Each object stays valid when the member's process restarts. While the process is down,
-   * calls reject.
+   * calls reject, and reading `stateMachine` or `level` throws.
+   *
+   * `stop`, `backup`, `removeMember` and `transferLeadership` are refused. `whileLeader` continues across restarts of
+   * its member, and resolves when the faults are over, so one client can await it on every member. The query of `read`
+   * also runs on other copies of the state and its results are compared, so it must not return any of `ignoreFields`.
    */
   readonly replicas: readonly Replica<Machine>[];
   /** Returns a random member, if possible one that is running. */
@@ -33,12 +37,18 @@ export interface SimulatedClient<Machine extends AnyStateMachine, Shared = undef
 
 /** A state machine, its clients, and the conditions that they must satisfy. */
 export interface SimulationOptions<Machine extends AnyStateMachine, Shared = undefined> {
-  /** Makes a state machine in its initial state. Called for every start of every member. */
+  /**
+   * Makes a state machine in its initial state. It is called for almost every command, and no machine is ever closed.
+   * Give each machine that keeps files its own folder, with a name that is not random. The `snapshot` and `restore` of
+   * a binary machine may wait for real I/O for up to 10 seconds, during which virtual time stands still.
+   */
   readonly stateMachine: () => Machine;
   /**
    * What a client does. It is called repeatedly for each client, until the faults are over. Each call is one round. An
-   * uncaught error from a replica ends only that round. Any other error, such as a failed assertion, fails the
-   * simulation.
+   * error that faults can cause ends only that round, also if it is the `cause` of another error. These errors are
+   * `outcome_unknown`, `timeout`, `aborted`, `busy`, `stopped`, `level_not_reached` and `snapshot_failed`. Any other
+   * error, such as a failed assertion, fails the simulation. So does a round that is still running 30 virtual seconds
+   * after the faults have ended.
    */
   readonly workload: (client: SimulatedClient<Machine, Shared>) => unknown;
   /** Named conditions that must hold after every command. An invariant fails by returning false or by throwing. */
@@ -49,8 +59,9 @@ export interface SimulationOptions<Machine extends AnyStateMachine, Shared = und
   readonly atEnd?: (stateMachine: Machine, shared: Shared) => boolean | void;
   /**
    * A model for `@seaworthy/porcupine`. The history must be linearizable with respect to it. Each proposal is an
-   * operation, with its command as the input and its result as the output. To record other operations, see {@link
-   * SimulatedClient.record}.
+   * operation, with its command as the input and its result as the output. A result of `undefined` is recorded as
+   * `null`, and attempts with the same session and sequence number count as one operation. To record other operations,
+   * see {@link SimulatedClient.record}.
    */
   readonly model?: Model<unknown, unknown, unknown>;
   /**
