@@ -8,13 +8,13 @@ import { expect, it } from 'vitest';
 const packages = fileURLToPath(new URL('../../packages', import.meta.url));
 const FOLDERS = ['kv-server/src/page', 'chaos/src/seaworthy/live/page'];
 
-it.each(['console', 'watch-raft'])('the guide %s quotes only labels that the console has', (name) => {
+it('the manual quotes only labels that the console has', () => {
   const source = FOLDERS.flatMap((folder) =>
     readdirSync(join(packages, folder), { recursive: true, encoding: 'utf8' })
       .filter((file) => file.endsWith('.ts') && !file.includes('.test.'))
       .map((file) => readFileSync(join(packages, folder, file), 'utf8')),
   ).join('\n');
-  const guide = ManualPage.read(`guides/${name}.md`).text.replaceAll(/\s+/g, ' ');
+  const guide = ManualPage.read('operating/monitoring.md#the-console').text.replaceAll(/\s+/g, ' ');
   const labels = guide.match(/(?<=“)[^”]+/g) ?? [];
   expect(labels).not.toEqual([]);
   expect(labels.filter((label) => !source.includes(`${label}'`))).toEqual([]);

@@ -9,8 +9,8 @@ ln -s /repository/docker /repository/packages .
 
 # The shell block number $2 (default: the first) under the heading $1.
 block() {
-  awk -v title="## $1" -v wanted="${2:-1}" '/^## / { inside = ($0 == title) } /^```$/ { code = 0 }
-    code && count == wanted; inside && /^```sh$/ { code = 1; count++ }' /repository/docs/operating/deploy.md#systemd
+  awk -v title="### $1" -v wanted="${2:-1}" '/^###? / { inside = ($0 == title) } /^```$/ { code = 0 }
+    code && count == wanted; inside && /^```sh$/ { code = 1; count++ }' /repository/docs/operating/deploy.md
 }
 await() {
   for _ in $(seq 600); do "$@" >/dev/null 2>&1 && return; sleep 0.2; done
