@@ -1,9 +1,10 @@
 import { dirname, relative, resolve, sep } from 'node:path';
 
 /**
- * The ESLint rule that keeps the folders of a package free of import cycles. Its options are a `root` folder and its `layers`, the
- * highest first. A layer is a folder or a file under `root`, or a list of them that may not import each other. A file imports only
- * from its own layer and those below it, types included. Where names nest, as `api` and `api/shared` do, the longest one counts.
+ * The ESLint rule that keeps the parts of a package free of import cycles. Its options are a `root` folder and its `layers`, the
+ * highest first. A layer is one part, or a list of parts that may not import each other. A part is a folder or a file under `root`.
+ * Within a layer's list, a further list joins several of them into one part. A file imports only from its own part and from the
+ * layers below it, types included. Where names nest, as `api` and `api/shared` do, the longest one counts.
  */
 export const layersRule = {
   meta: {
@@ -17,7 +18,8 @@ export const layersRule = {
   create(context) {
     const [{ root, layers }] = context.options;
     const ranks = layers
-      .flatMap((names, rank) => [names].flat().map((name) => ({ name, rank })))
+      .flatMap((parts, rank) => [parts].flat().map((part) => ({ part, rank })))
+      .flatMap(({ part, rank }) => [part].flat().map((name) => ({ name, part, rank })))
       .sort((a, b) => b.name.length - a.name.length);
     const pathOf = (file) => relative(root, file).replaceAll(sep, '/');
     const layerOf = (path) => ranks.find(({ name }) => path === name || path.startsWith(`${name}/`));
@@ -31,7 +33,7 @@ export const layersRule = {
       const path = pathOf(resolve(dirname(context.filename), source.value));
       const to = layerOf(path);
       if (to === undefined) context.report({ node: source, messageId: 'unlisted', data: { path } });
-      else if (to !== from && to.rank <= from.rank)
+      else if (to.part !== from.part && to.rank <= from.rank)
         context.report({ node: source, messageId: 'upwards', data: { from: from.name, to: to.name } });
     };
     return {

@@ -71,6 +71,20 @@ describe('the lint rules that guard the architecture', () => {
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([rule]);
   });
 
+  it.each([
+    ['checkers', '../run/run.ts', ['seaworthy/layers']],
+    ['verdict', '../run/run.ts', ['seaworthy/layers']],
+    ['report', '../run/run.ts', ['seaworthy/layers']],
+    ['workloads', '../nemesis/make-nemesis.ts', ['seaworthy/layers']],
+    ['report', '../verdict/results.ts', []],
+  ])(
+    'the layers within the runner of chaos hold (folder: %s, import: %s)',
+    async (folder, imported, rules) => {
+      const code = `import type * as other from '${imported}';\nexport type Other = typeof other;\n`;
+      expect(await broken(`packages/chaos/src/runner/${folder}/lint-probe.ts`, code)).toEqual(rules);
+    },
+  );
+
   it("the general runner of chaos may not use the server's environment variables", async () => {
     const code = `export const folder = process.env['SEAWORTHY_DATA_DIR'];\n`;
     expect(await broken('packages/chaos/src/runner/run/lint-probe.ts', code)).toEqual([

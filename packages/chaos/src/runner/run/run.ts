@@ -21,10 +21,12 @@
 //
 // - `setup/` validates the experiment. Its `call-guard.ts` times out calls into the environment or system that hang.
 // - `monitoring/` watches the nodes: `await-start.ts` reports a node that never starts, `cluster-monitor.ts` follows
-//   the leader, and `crash-monitor.ts` records exits that the runner did not cause.
+//   the leader, and `crash-monitor.ts` records exits that the runner did not cause. `record-assertions.ts` records
+//   what `../assertions` finds in the nodes' logs and in the output of Antithesis' SDKs.
 // - `load/` drives the clients. Its introduction is in `workload-runner.ts`.
 // - `nemesis-driver.ts` tells the nemesis to plan and inject the faults, and stops it when the time is up.
-// - `upgrade/` changes the versions of the nodes between the faults, if the system names two.
+// - `upgrade/` changes the versions of the nodes between the faults, if the system names two. The nemesis driver calls
+//   it, and its introduction is in `rolling-upgrade.ts`.
 // - `live-check.ts` feeds the checkers during the run, and `final-reads.ts` starts the last operations.
 // - `aid-errors.ts` and `fatal-line.ts` decide from a node's log whether an _aid_ caused its failure. The aids are the
 //   special disk and clock that the runner gives a node so that it can inject faults there.

@@ -19,8 +19,8 @@
 // - `rules/judge-rules.ts` applies the rules and waivers. Beside it, `liveness.ts` finds a system that takes no writes
 //   after the last fault, `availability.ts` an outage during faults that the test claims to tolerate, and `crashes.ts`
 //   a node that exited unexpectedly. `exposure.ts` demands a fault after the first write, and lists what was left
-//   untested. `assertions.ts` judges what the nodes say about themselves. Nodes whose final reads differ are found by
-//   `../view/comparison.ts`.
+//   untested. `assertions.ts` judges what the nodes say about themselves, and `upgrade.ts` finds a node that does not
+//   come up on the version that it is given. Nodes whose final reads differ are found by `../view/comparison.ts`.
 // - `efficacy.ts` makes a run UNKNOWN if too few operations succeeded or a requested fault had no effect.
 // - `invariants.ts` and `store-checkers.ts` judge what clients cannot see: the nodes' logs and final states.
 // - `locate-violations.ts` dates a violation and names the faults that may have caused it, sorted by `harshness.ts`.

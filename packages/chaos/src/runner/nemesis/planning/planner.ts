@@ -1,6 +1,7 @@
 // A run has time for only a few dozen faults, and a purely random choice would often miss the important ones, such as
 // a kill of the leader. This folder decides which faults a run gets, in which order and for how long. The result is
-// a plan, which `../playing` carries out.
+// a plan, which `../playing` carries out. The steps of an upgrade are not in the plan: `../../run/upgrade` takes them
+// between the faults.
 //
 // A kind is a type of fault, such as `kill` or `pause`. A goal is a situation that a run should test, such as "the
 // leader is stopped". It names an effect and the nodes that must suffer it, and any kind with that effect can meet it.
@@ -23,7 +24,8 @@
 // 3. `goals.ts` and `application-goals.ts` list the goals by priority.
 // 4. `schedule.ts` drives steps 5 to 8 and sets the duration of the run.
 // 5. This file picks a fault for each goal, keeps the most important ones if time is short, and sorts them from mild
-//    to harsh. `paced-order.ts` orders a default run without a time limit, and `thorough-plan.ts` a thorough run.
+//    to harsh. `paced-order.ts` orders a default run without a time limit, which repeats the sequences that find the
+//    most bugs. `thorough-plan.ts` orders a thorough run.
 // 6. `rounds-of-run.ts` decides whether the run has random rounds, and `fillers.ts` supplies the fillers.
 // 7. `windows.ts` groups faults into windows, and `occupancy.ts` says which faults may overlap.
 // 8. `lengths.ts` sets the lengths of faults and gaps. `timetable.ts` assigns the start times and calls each fault's

@@ -20,10 +20,10 @@
 //   `withhold-access.ts` removes privileges and devices, `egress-filter.ts` blocks connections to the outside, and
 //   `find-differences.ts` reports unknown or ignored fields.
 // - `images`: `prepare-images.ts` builds or pulls the images. `plan-builds.ts` gives the builds private tags, and
-//   orders those that depend on each other.
+//   orders those that depend on each other. `service-versions.ts` handles the two versions of an upgrade.
 // - `storage`: `isolate-mounts.ts` replaces writable mounts by copies. `folder-contents.ts` decides which files are
 //   old data and must not be copied, and `folder-volumes.ts` copies the rest and sets their owner. `own-volumes.ts`
-//   selects the volumes that disk faults act on.
+//   selects the volumes that disk faults act on, and `sdk-mounts.ts` adds the mounts for Antithesis' SDKs.
 // - `network`: `create-networks.ts` creates the subnets, `network-holders.ts` the holders, and `choose-ports.ts` the
 //   published ports. `service-names.ts` keeps the user's host names resolvable, and `node-addresses.ts` moves a node
 //   to a new address.
