@@ -1,6 +1,26 @@
 // Runs the chart and the manifest in a real Kubernetes, while clients write to the store; see
 // docs/internals/development.md#operational-scenarios.
 // npx nx run tools:kubernetes [--only NAME,…] [--keep] [--down] [--from CHECKOUT] [--programs DIR]
+//
+// The test needs Linux, a Docker engine that runs as root, two idle cores, 6 GB of memory, and `micromamba`. The first
+// run fetches its programs from conda-forge and Debian. Without a container registry, run `tools/offline-base-image.sh`
+// first.
+//
+// `--keep` leaves Kubernetes running until you pass `--down`. Later runs reuse it, each with its own image and chart.
+// `--from CHECKOUT` makes the scenario `released-manifest` start from the release in that checkout. The server's bundle
+// must already have been built there. `--programs DIR` replaces `store/kubernetes/programs` as the place for
+// conda-forge's programs.
+//
+// After a failure, the logs are in `store/kubernetes/logs`. To inspect a running Kubernetes, use `docker exec
+// seaworthy-kubernetes kubectl get pods -A`.
+//
+// The scenarios in `tools/scenarios/kubernetes/scenarios` run while clients write through the cluster's Kubernetes
+// Service, and no acknowledged write may be lost. One scenario moves Kubernetes' own store from etcd to Seaworthy. On a
+// Kubernetes that you reuse with `--keep`, that scenario works only once.
+//
+// With one machine, there is no draining of a node, topology spread or network failure. The network plugin ignores a
+// NetworkPolicy, and neither cert-manager nor the Prometheus Operator runs. Volumes are local directories. DNS answers
+// are cached for 5 s. With the usual cache time of 30 s, the other pods take correspondingly longer to find a new pod.
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 

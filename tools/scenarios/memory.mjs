@@ -5,6 +5,17 @@
 //   [--node 26] [--tls on,off] [--steps PATTERN] [--seed 1]: for the scenario "clients"
 //   [--seed 1] [--trials 10] [--step-seconds 10]: for the scenario "search", which uses the first version of --node, and
 //   nodes of 256 and 512 MiB in turn unless --mebibytes is given
+//
+// The scenario "search" looks for sizes that kill a node.
+//
+// Each trial starts one node in a container, with 256 MiB for an even seed and 512 MiB for an odd one. It fills the
+// node with keys and with two other kinds of state, such as roles, leases or sessions. It then runs every load beside
+// another one, restarts the node, and deletes the keys. The seed chooses the combinations and their sizes, mostly at
+// the limits. Clients abandon a step after `--step-seconds`.
+//
+// The node may refuse whatever it cannot afford. A trial fails if the node dies, stops answering a small read, or
+// refuses a request as malformed, because such a request tests nothing. To cover a new kind of state or request, add a
+// step in `tools/scenarios/memory/search`.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';

@@ -1,3 +1,32 @@
+// The format of the file `note.updates`. Numbers are unsigned and little-endian, and checksums are CRC-32.
+//
+// Frequent changes of the note are written in place. The file has two slots of 16,384 bytes, which are written and
+// synced in turn. Each process creates the file anew, with two equal slots, by the same steps as for a new note.
+//
+//   at  bytes  content
+//   0   8      `SEAWUPD\n`
+//   8   4      checksum from byte 12 to the end of the program's bytes
+//   12  4      base: the checksum of the program's bytes in `note`
+//   16  8      generation: increases with every write
+//   24  4      length of the program's bytes
+//   28         the program's bytes
+//
+// A reader takes the valid slot with the higher generation. That slot supersedes the note if its field `base` equals
+// the checksum of the program's bytes in `note`. If neither slot is valid, the note is corrupt. An empty `note.updates`
+// counts as missing. The program's bytes in a new note may have a checksum that equals the `base` of an old slot. The
+// old slot would then supersede the new note. To prevent this, the storage removes `note.updates` before it writes such
+// a note. Closing the directory writes the last update to `note` and removes `note.updates`.
+//
+// An update may be lost, because a reader cannot tell a damaged slot from an interrupted write, and so falls back to
+// the other slot. A member of a cluster therefore uses the file only for changes that are safe to lose, because the
+// older value remains a true statement:
+//
+// - a change of the _commit marks_, which say which committed entries each voter is known to have stored
+// - a change of the digest, a checksum of the results up to a given entry
+// - a new _restart bound_. A bound names two entries, `last` and `commit`, and promises: "While my log ends at `last`,
+//   I have applied nothing beyond `commit`". It lets a restarted member tell when it has applied everything that it had
+//   applied before. A change to the log can make a bound invalid. A new bound goes into `note.updates` only if no
+//   earlier bound still applies.
 import { crc32 } from 'node:zlib';
 
 import { attempt, StorageError } from './errors.ts';

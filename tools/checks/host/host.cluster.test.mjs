@@ -1,5 +1,31 @@
-// A library must not change the global state of its user's process. `docs/internals/architecture.md#code-that-replaces-a-library` gives the
-// reason for each exception.
+// A library must not change the global state of its user's process. The test allows two exceptions. One is the global
+// registries of two dependencies. The other is the patches with which the chaos runner routes the connections of a
+// driver (the client library of a system under test) to that system's nodes.
+//
+// This is all the code that patches its process. The test that is named with each patch notices if Node.js changes what
+// the patch relies on.
+//
+// - `route-hook.cjs`: sockets, DNS and `Worker`, so that any driver reaches the nodes under the names that they
+//   advertise. Duration: permanently, since a driver may keep those functions. Tested by `route-hook.test.ts`.
+// - The simulator's `guards.ts` and `instant-scrypt.ts`: time, randomness, I/O and `scrypt`, so that the same seed
+//   gives the same run. Duration: during a simulation. Tested by `mistakes.self.test.ts`, `determinism.self.test.ts`.
+// - `surroundings.ts` of the test suite for users' state machines: the clock and `Math.random`, to find an `apply` that
+//   uses them. Duration: one synchronous call. Tested by `state-machine.test.ts`.
+// - `when-idle.ts` of scripted faults: the process's listeners, so that a script ends even if it forgets `stop()`,
+//   unless the script waits for a signal. Duration: while a system runs. Tested by `when-idle.cluster.test.ts`.
+// - The checker's `heap.ts`: V8's flag `--expose-gc`, to tell a full heap from garbage. Duration: one synchronous call.
+//   Tested by `large-states.heavy.test.ts`.
+// - The errors of the server and the simulator: `Error.stackTraceLimit`, since stacks of expected errors are slow.
+//   Duration: while such an error is created, or while a simulation runs. Tested by `host.cluster.test.mjs`.
+// - The server's `heap.ts`: V8's flags and inspector, for the memory limit. Duration: only in the command
+//   `seaworthy-server`. Tested by `heap.test.ts`.
+// - The server's `request-listener.ts`: `Request` and `Response`, since the built-in ones make a stream of every body.
+//   Duration: only in the command `seaworthy-server`. Tested by `cli.heavy.test.ts`.
+// - `clock-shim.cjs`, `wall-clock-shim.cjs`, `faketime.ts`: a node's clocks, and Python's `time.sleep`, which
+//   libfaketime breaks. Duration: only in the nodes of a run. Tested by `clock-shim.test.ts`,
+//   `faketime.external.test.ts`.
+// - `peer-routes.cjs`, `connection-log.cjs`, `disk-faults.cjs`: a node's sockets and files, for faults without root.
+//   Duration: only in the nodes of a run. Tested by `local-environment.heavy.test.ts`, `disk-shim.test.ts`.
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -21,6 +21,8 @@ export function writeApiReference(out: string, ...args: readonly string[]): void
  * writes into the run's folder, so it works on a copy at `run`.
  */
 export function writeReport(file: string, run: string): void {
+  // Recorded with: seaworthy-chaos run --system naive --env proxies --nodes 3 --nemesis partition-leader,kill
+  //   --keys 2 --rate 10 --time-limit 18s --seed 1
   cpSync(join(HERE, 'testdata', 'naive-run'), run, { recursive: true });
   const command = join(ROOT, 'packages', 'chaos', 'bin', 'seaworthy-chaos.js');
   const { status, stdout, stderr } = spawnSync(process.execPath, [command, 'analyze', run], {

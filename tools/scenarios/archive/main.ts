@@ -5,6 +5,19 @@
  *
  * `run.ts` describes the chaos run, and `node-faults.ts` and `archive-faults.ts` inject its faults. `true-past.ts`
  * derives the expected states, and knows nothing of the archive. `check-archive.ts` compares.
+ *
+ * The archive is compared with the history at these points:
+ *
+ * - At 20 random revisions (6 with `--short`), `restore --to` must be exact in keys, values, revisions and leases. It
+ *   may refuse only in a gap that an archiver and `backup verify` show.
+ * - At the end, `restore` must give the last state of the history.
+ * - At 10 random seconds (3 with `--short`), `history --at` must refuse, or give a state with every write that was
+ *   acknowledged before that second, and none that was invoked after it.
+ *
+ * A refused point is replaced by another. The run is also INVALID if half of the revisions are in gaps, if `backup
+ * verify` finds damage, or if an archiver exits by itself. It is UNKNOWN if a kind of fault never took effect. The seed
+ * decides the faults and the operations, but not their exact timing. The run's folder in `store/seaworthy-archive` has
+ * the logs of the archivers.
  */
 import { parseArgs } from 'node:util';
 

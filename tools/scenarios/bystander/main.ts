@@ -1,4 +1,29 @@
-// Checks that large work does not starve small requests; see docs/internals/development.md#operational-scenarios.
+// Checks that large work does not starve small requests.
+//
+// For each API, a client called the bystander reads, writes, watches and holds a lock with a lease of 5 s, repeating
+// each call after 200 ms. Meanwhile, other clients cause one of these loads:
+//
+// - `lists`: one client fetches ten lists of 5 MB at 20 Mbit/s. It runs through each API in turn.
+// - `readers`: 150 clients share 100 Mbit/s and list 3 MB each, with `--memory-bytes` at 512 MiB. It runs through gRPC,
+//   then the others together.
+// - `compaction`: deletes 50,000 keys in one call, and compacts, on three nodes. It runs through gRPC, then the native
+//   API.
+// - `watches`: 2,000 watches of unchanged keys resume at a revision that is 200,000 changes old. It runs through gRPC,
+//   then the others together.
+// - `defrag`: deletes 400 MB, compacts and defragments. It runs through gRPC.
+//
+// The bystanders have their own process and a fast link. If the load uses gRPC or the native client, a further
+// bystander shares the load's connection. Only the native client retries.
+//
+// Each load first runs on etcd, through gRPC. A call that takes over twice as long on Seaworthy as on etcd is marked
+// `SLOW`. The times are reliable only on an idle machine, so they do not affect the exit code. The scenario fails if a
+// call to Seaworthy fails or a lock is lost. It also fails if a bystander that shares the load's slow connection gets
+// its answer only after the lists have been transferred.
+//
+// The scenario runs in its own network namespace, and needs Linux, `unshare`, `ip`, `tc` and etcd.
+//
+// `--load` and `--api` (`native`, `http`, `grpc`, `gateway`, `lines`) take lists. `--checkout DIR` tests another built
+// checkout, `--etcd PROGRAM` names the etcd binary, and `--skip-etcd` leaves out the runs on etcd.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { resolve } from 'node:path';

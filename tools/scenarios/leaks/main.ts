@@ -1,5 +1,25 @@
 // The leak test: a cluster and a client must retain no more resources after 10 N rounds of a mixed load than after N
 // rounds. See docs/internals/architecture.md#keeping-memory-flat.
+//
+// The test runs three servers with access control, and one client process, on the major version of Node.js that the
+// server's container image has. V8's optimizing compilers are off, because the data that they collect would look like a
+// leak. The load consists of rounds. In each round, a client puts, reads and lists the same keys, gets a change through
+// a watch that stays open, opens and ends another watch, and uses a lease and a lock. Then a further client logs in and
+// leaves behind a watch and a lease. Rounds go through the native protocol, HTTP, gRPC, etcd's JSON gateway and the
+// line protocol, to every node. Meanwhile, an operator reads metrics, creates tokens and opens the stream of updates
+// that the console uses. The connections do not use TLS.
+//
+// Each process is measured twice, after N rounds and after ten times as many, while its clients are still connected.
+// Before each measurement, the test compacts the history, ends the logins, evicts the cached watch pages and collects
+// the garbage. `verdict.ts` has the limits.
+//
+//   flag                     meaning
+//   `--rounds N`             the rounds through each API before the first measurement
+//   `--minutes M`            sets N to the number of rounds that fit into a tenth of this time
+//   `--api grpc,lines`       only these APIs, to find the one that leaks
+//   `--snapshots DIRECTORY`  writes a heap snapshot of each process at both measurements, to compare in Chrome's
+//                            DevTools
+//   `--checkout DIRECTORY`   tests the server and the client of another built checkout
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';

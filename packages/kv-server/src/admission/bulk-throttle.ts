@@ -1,3 +1,5 @@
+// A watch that is catching up on past changes is never throttled. After a compaction, the store keeps only a limited
+// amount of history for such watches. A throttled watch could therefore lose changes that it has not read yet.
 import type { CommandReader } from '@seaworthy/client/wire';
 import type { Clock } from '@seaworthy/core';
 

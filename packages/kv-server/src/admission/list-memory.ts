@@ -1,3 +1,14 @@
+// etcd's API returns a range as one message, however many keys it has. Such an answer, a _list_, keeps 8 bytes for each
+// of its keys, as a reference to the store's record, and is encoded as the client reads. A sorted list with a limit
+// drops the keys beyond its limit while it scans, and a filtered list counts its matches first. The memory therefore
+// follows the answer and not the range. All of this happens on the node that answers, after the transaction has been
+// applied.
+//
+// A call takes that memory from `ListMemory` before it builds a list, and keeps it until the client has read the
+// answer. If the budget is spent, the call waits for its turn. A read drops everything meanwhile, and starts over in
+// its turn. A transaction that has written cannot start over, so it waits with the history pinned. Calls that need at
+// most 1 MiB have a budget of their own and overtake the others. A client that does not read its list while others wait
+// is dropped.
 import type { Headroom } from './headroom.ts';
 import { Semaphore } from './semaphore.ts';
 

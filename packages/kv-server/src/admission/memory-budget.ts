@@ -1,3 +1,41 @@
+// This list names what a client can make a node keep after a request has ended, and what bounds it. Add an item for
+// each new structure whose size depends on requests.
+//
+// - keys and values: the quota, with the overhead of each key
+// - leases and their aliases: the quota, at 768 bytes each; an alias has at most 64 bytes
+// - a lease's copies of its keys: the quota
+// - aliases of ended leases: the last 10,000
+// - locks, elections and their waiters: each is a key with a lease; a waiting call is an open request with a watch
+// - history: `--history-bytes`, and half of the unused quota
+// - history that watches still need: a fifth of the memory, and less when memory is short
+// - cached pages of watch events: 8 MiB, with their encodings
+// - journal positions of changes that watches have yet to read: 131,072, of 8 bytes each
+// - marks in the versions of busy keys: one for 32 changes of the history; they are freed with it
+// - sessions: `--max-sessions`; the lists of a session shrink with its answers
+// - answers in sessions: 8 MiB for each session, and a share of the memory for all
+// - users, roles, permissions and tokens: their own limit, at the sizes in `machine/access/sizes.ts`
+// - names of users and roles, notes of tokens: 128 and 1,000 characters; each copy counts towards that limit
+// - the index of a role's permissions: counted with the role; there is none for a user
+// - logins: 10,000; they count towards that limit, but are never refused
+// - alarms: 256, each a number of 20 digits
+// - members: 1,000, with names of 63 characters and host names of 253
+// - verified passwords: 1,000 digests
+// - passwords that wait for their check: 64, and one check of 32 MiB at a time
+// - a connection's credentials: the 32 KiB of request headers; they end with the connection
+// - sessions that deduplicate etcd's writes: 256 users
+// - rate limits, recent redirects: one small entry for each address, forgotten after 1 s of rest and after 10 s
+// - refused origins: 10, until the next period of reports
+// - labels of metrics: known methods, operations, error codes and peers; no text from a client
+// - events and messages for the console: 4,000 and 2,000, without keys or values
+// - spans of traces: 8,192, without keys or values
+// - audit log and server log: no queue: a line is written at once, or counted as lost
+// - pages of the log for archivers: 4, each of 2 MiB or one entry; the times of the last 65,536 seconds with a write
+//   take 1 MiB
+// - open backups: 2, which end if the old values that they keep exhaust the memory
+// - the Raft log: `--max-log-memory-bytes`
+//
+// The header of a snapshot holds all users, roles and tokens as JSON. It is written and parsed one item at a time
+// (`machine/snapshot/header-json.ts`), and the APIs build their lists of these items while the client reads them.
 import { INITIAL_HISTORY, type Settings } from '../machine/entries/settings.ts';
 import { DEFAULT_REQUEST_MEMORY_BYTES } from './request-memory.ts';
 

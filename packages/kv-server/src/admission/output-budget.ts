@@ -1,3 +1,20 @@
+// `OutputBudget` limits the unsent bytes of all connections. An answer that has to wait keeps only its request, or the
+// position from which it will continue, and its data is read from the store when its turn comes. A waiting answer must
+// not hold bytes of the budget that only its own progress can free. Otherwise waiting answers could fill the budget,
+// and each of them would wait forever for another to free some bytes.
+//
+// With cgroups of version 2, the kernel's send queues count against the memory limit, and Node.js can neither read nor
+// limit them. The budget therefore includes these queues once socket buffers take more than a sixteenth of the usable
+// memory. A byte that the server has written to a socket then still counts as unsent. It stops counting when the
+// kernel's table of sockets, `/proc/self/net/tcp`, shows that the byte has left the send queue.
+//
+// The table of sockets is also the only way to tell a client that receives slowly from a client that has stalled. The
+// kernel asks the server for more bytes only when a third of the send queue has left, so until then both clients look
+// the same to Node.js. The table lists every socket of the network namespace and can be long, so the budget reads it in
+// the thread pool. The more sockets other programs have, the longer the budget pauses before it reads the table again.
+// A client counts as stalled only if two samples of the table show no progress, and only for the time between those
+// samples. A long table therefore delays the closing of a stalled connection, but never causes a slow connection to be
+// closed.
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 

@@ -1,3 +1,47 @@
+// This list names what a client can make large in a request or in its answer, through which APIs, and what bounds it. A
+// new feature adds its items here. Shares are of the _usable memory_, which is nine tenths of what remains of the
+// memory limit after 64 MiB.
+//
+// - frame, body or line (all): its own limit, and `RequestMemory` for all clients together
+// - compressed message (gRPC): the limit on a message applies after decompression
+// - decoded transaction, with nested ones (gRPC, etcd's JSON): 65,536 fields; it takes 200 bytes of `RequestMemory` for
+//   each object
+// - decoded transaction (native): 1,024 actions; a request that waits keeps only its bytes
+// - decoded transaction (HTTP, lines): 16,384 JSON values of 384 bytes; requests take turns for half as much memory as
+//   `RequestMemory` has
+// - request that waits for an interceptor (all): 5 KiB and its operations; all such requests share as much memory as
+//   `RequestMemory` has
+// - operations above 16 KiB for interceptors (all): 448 bytes each; requests take turns, undecoded, for half as much
+//   memory as `RequestMemory` has
+// - page of a range, or many ranges in one (native, HTTP, lines): 10,000 keys and 1 MiB for all ranges; it waits for
+//   `OutputBudget`, and is decoded key by key
+// - range, also filtered, sorted or in the past (gRPC, etcd's JSON): `ListMemory`, an eighth: 8 bytes for each key of
+//   the answer, and 16 while it is sorted or filtered
+// - many ranges in one transaction (gRPC, etcd's JSON): `ListMemory` for their sum, with 2 KiB for each range; at most
+//   twice the store plus 64 MiB of keys and values
+// - ids of the leases in a list (gRPC, etcd's JSON): `ListMemory`: 80 bytes for each lease that may occur
+// - `RangeStream` (gRPC): one encoded page at a time
+// - count (all): needs no memory, and runs in slices
+// - versions skipped by a read in the past (all): need no memory; 1,000,000 for each page
+// - previous values of a write or a deletion (native, HTTP, lines): 5 MiB, reserved in `OutputBudget` before the write
+//   is proposed
+// - previous values of a write or a deletion (gRPC, etcd's JSON): 50,000 keys; more than 1 MiB is read from the history
+//   as a list
+// - leases, or the keys of one lease (all): measured first for `ListMemory` or `OutputBudget`; above 4 MiB, `busy`
+//   unless four times the size is free
+// - keys in the result of a revocation (all): the limit on the keys of a lease, and the quota; every member builds this
+//   result
+// - number of watches, streams and connections (all): `MemoryGuard` admits another one only while memory is free
+// - keys of watches (all): an eighth for all watches: six times the bytes beyond the first 512 of each watch
+// - name of a lock or an election (gRPC, etcd's JSON): counts as the keys of a watch on its prefix, for as long as the
+//   call is open
+// - long headers of an open call (gRPC): above 1 KiB, they count as the keys of a watch
+// - filters of a watch (gRPC, etcd's JSON): reduced to two flags; the request is not kept
+// - page of changes (all): 512 KiB, plus the rest of a revision; pages are shared, and wait for `OutputBudget`
+// - one revision, whole or in fragments (all): measured first; above 4 MiB, the watch waits up to 60 s until four times
+//   the size is free
+// - compacted changes of lagging or paused watches (all): a quarter, up to 512 MiB, and 60 s without progress
+// - old values that a slow answer keeps alive (gRPC, etcd's JSON): the answer is aborted when memory is exhausted
 import type { Cancel, Clock } from '@seaworthy/core';
 import { every } from '@seaworthy/replica/internal';
 

@@ -1,3 +1,7 @@
+// Three classes spread work over ticks. `TickQueue` limits the time for HTTP requests, `TickBudget` limits a number of
+// bytes or requests, and `ScanScheduler` limits the time for reads that scan many keys or changes. They share only the
+// call that defers work to the next tick. A common class would add clock reads or deferred calls to the native
+// protocol's hot path.
 import type { Clock } from '@seaworthy/core';
 
 import type { Scheduler } from './bulk-throttle.ts';

@@ -1,3 +1,7 @@
+// `WriteBatcher` queues writes and packs them into log entries. It has a separate queue, called a _lane_, for
+// transactions that scan many keys. Each such transaction is weighted by the keys that it scans, because every replica
+// repeats the scan. The weight is estimated from the state when the transaction arrives, so it does not account for a
+// value that grows before the transaction is applied.
 import type { ErrorReply, Reply, TraceContext } from '@seaworthy/client/wire';
 import { RaftError, type Clock, type ProposalOutcome, type ReadOutcome } from '@seaworthy/core';
 

@@ -1,3 +1,22 @@
+// The format of the entries that a replica writes into the log. Numbers are little-endian. `format.ts` specifies the
+// first three bytes.
+//
+// Byte 3 is the type, and its fields follow. `session-policy.ts` explains the fields `sequence`, `floor` and `after`. A
+// _stamp_ is a reading of a member's clock. A _digest_ is a checksum by which members compare their states.
+//
+//   type  entry          fields
+//   1     command        stamp, session (f64), sequence (u32), floor (u32), after (u32), the command
+//   2     open session   1 if a replica opens it for itself, else 0 (u8); from format 2 on, the time (f64).
+//   3     clock          stamp, 1 for a request or 0 for an answer (u8)
+//   4     level          the new level (u32)
+//   5     digest         any bytes. Every member captures its digest here. If the first byte is 1, the member first
+//                        restarts the checksum `results` (see `snapshot.ts`).
+//   6     format         the new format (u8)
+//   7     close session  the session (f64); from format 2 on
+//
+// The command is JSON in UTF-8, or the user's bytes. A stamp has three fields: the time in milliseconds (f64), the
+// checksum of the member's name (u32), and a flag (u8) that is 1 if that member is the only voter. Checksums are 32-bit
+// FNV-1a, computed over the data followed by the length of the data.
 import type { Entry } from '@seaworthy/core';
 
 import type { SessionKey } from '../sessions/deduplicate.ts';
@@ -15,7 +34,7 @@ export interface CommandEntry extends SessionKey {
   readonly payload: Uint8Array;
 }
 
-/** An entry that a replica writes into the log. docs/internals/formats.md#what-a-replica-stores describes the encoding. */
+/** An entry that a replica writes into the log. */
 export type ReplicaEntry =
   | CommandEntry
   | { readonly type: 'open-session'; readonly isInternal: boolean; readonly time?: number | undefined }

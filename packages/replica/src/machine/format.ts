@@ -1,3 +1,17 @@
+// Every entry and snapshot of a replica begins with three bytes:
+//
+//   offset  value
+//   0       `0xd3`
+//   1       in an entry, 1; in a snapshot, the cluster's format
+//   2       the kind of the machine: 1 JSON, 2 binary
+//
+// A replica stops with `unreadable_data` if it finds another prefix, or an entry of unknown type or length. A member
+// proposes nothing until it has applied the log. A member with the wrong kind of machine therefore finds an unexpected
+// prefix and stops before it can write an entry of its own, which would stop the other members.
+//
+// The _format_ is the version of the layouts and rules in this folder. A cluster begins with format 1. Members announce
+// the newest format that they know in the peer handshake. Once all members know format 2, the leader writes an entry
+// that raises the format. From then on, the members refuse a peer that knows only format 1.
 import { ReplicaError } from '../errors.ts';
 
 /** Whether a state machine takes JSON values or bytes. */

@@ -1,3 +1,15 @@
+// The rules of a replica's time, which are part of the stored format.
+//
+// The state holds each member's latest stamp. A new stamp advances the time to the stamp's value in two cases:
+//
+// - The stamp's member is the only voter.
+// - The stamp is at most 60 seconds ahead of the highest stamp of the other members.
+//
+// Otherwise the time advances only to the highest stamp of the other members. From format 2 on, a clock entry never
+// moves the time beyond the stamp of another member. While a member proposes commands, it writes a clock request at
+// regular intervals, and the other members answer with their own stamps. A member that holds back its replay sees no
+// requests, and so writes an answer twice a second.
+
 /** A single member can move the time at most this far ahead of another member's clock. */
 export const MAX_LEAD_MS = 60_000;
 

@@ -1,5 +1,42 @@
 // The policy for when a replica's sessions reach their limits, from format 2 on. The replica evicts idle sessions or
 // their answers. If no session is idle, new sessions and commands wait.
+//
+// The following rules of sessions are part of the stored format, because all members must apply them alike.
+//
+// A session lets a client retry a command without running it twice. Each command has a sequence number within its
+// session, and the session remembers the command's result, which is called its _answer_. The session's _floor_ is the
+// lowest sequence number that may still be retried. A command's field `after` is the sequence number of the command
+// that must run before it. A command is handled in these steps:
+//
+// 1. If its session is unknown, or its sequence number is below the session's floor, it is refused as expired.
+// 2. The session's floor rises to the floor in the entry, and the answers below the new floor are dropped.
+// 3. If the sequence number has an answer, that answer is returned. If the command's checksum differs from the checksum
+//    stored with that answer, a conflict is returned instead.
+// 4. If the sequence number in `after` is at or above the floor and has no answer, the command has overtaken its
+//    predecessor. It does not run, and the proposer sends it again.
+// 5. The command runs, and its answer is remembered.
+//
+// A session's id is the index of the entry that opens it, plus a base. The _clock number_ of a point in time is 100
+// times the milliseconds since the start of 2025. The first entry of format 2 that opens a session sets the base, such
+// that this session's id equals the clock number of the entry's time. A restore or recovery makes the log continue at a
+// high index. Once that has moved the index above the base, the index alone is the id. While the leader is about to
+// raise the format, no session is opened.
+//
+// A replica opens a session of its own for the proposals that name no session. In that session, the floor is the lowest
+// sequence number that is in flight or that a caller may still retry. A caller may retry a command if the replica has
+// given it the command's id in `error.retry`. Such an id keeps the floor from rising, so all later answers stay in
+// memory. The replica therefore changes to a new session 1,024 commands later.
+//
+// If the caller supplies a command's session and sequence number, the entry has 0 for `after`, and its floor is one
+// above the sequence number that the caller has acknowledged. In a session from `openSession`, the floor also rises as
+// the highest sequence number rises.
+//
+// When the sessions reach their limits, the replica evicts idle sessions. If that frees too little, the entry does not
+// run, and the proposer writes it again later. In format 1, no entry waits. Sessions expire at once instead, beginning
+// with those that hold many answers.
+//
+// While the sessions are within their memory limit, their memory is checked only at every 256th command, so that the
+// commands in between can run in batches. In format 1, each command is a batch of its own.
 
 import type { Session } from '../sessions/session.ts';
 import { floorAt, SHORT_LIMIT } from '../util/floor.ts';

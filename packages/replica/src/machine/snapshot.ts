@@ -1,3 +1,31 @@
+// The format of a replica's snapshots. Numbers are little-endian, and `format.ts` specifies the prefix.
+//
+// A snapshot consists of the prefix, the length of the header (u32), the header as JSON, and then the user's snapshot.
+//
+//   field of the header  holds
+//   `level`              the level of the cluster
+//   `results`            `[index of the first result, checksum]` of the results since the level last rose
+//   `clock`              `time`, and `stamps` as `[member, time]`
+//   `sessions`           `[id, owner, floor, answers]` for each session, beginning with the least recently used
+//   `lastUsed`           from format 2 on: the time of the last use, for each of the sessions
+//   `sessionBase`        from format 2 on: what is added to an entry's index for the id of its session
+//   `allowance`          from format 2 on: the number of commands until the next check of the memory
+//
+// In the header's field `sessions`, `owner` is `"replica"` for a replica's own session, and otherwise null. Each answer
+// is `[sequence, checksum of the command, type, text]`. Its type is `json`, `bytes` (in Base64), `undefined`, or
+// `invalid` with the reason.
+//
+// Older snapshots have a further field `checksum`, which is ignored. The oldest lack the header's field `results`. A
+// member that restores a snapshot without `results` restarts that checksum. If the leader sees that the members'
+// checksums begin at different indexes, it makes all members restart the checksum.
+//
+// The file `initial-state` holds a snapshot of the state before the first entry. Each founding member writes this file
+// itself, and a member that joins later fetches it from a peer. If a member starts and has no later snapshot, it
+// restores the initial state. The member skips that restore if its state machine is already in the initial state, which
+// means that a snapshot of the machine has the same bytes as the file.
+//
+// Before a snapshot or digest that may be slow, a member sends the peer request `{ ask: 'pause', forMs }`, which asks
+// the others to tolerate its silence.
 import type { SnapshotBytes } from '@seaworthy/core';
 
 import { Session } from '../sessions/session.ts';

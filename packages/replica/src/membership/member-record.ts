@@ -1,3 +1,9 @@
+// Each member keeps its ids and what it knows about its peers in the _member record_, which is stored in the file
+// `note`. Its field `digest` lets the member check its replay. The field holds the `term` and `index` of an applied
+// entry, and a `value`, which is the checksum of the results up to that entry in decimal. The list `ended` has the
+// `term` and `index` of each entry that restarted the checksum since the member's start from a snapshot, with the
+// checksum's last `value` before that entry. In older records, a space and a digest of the state may follow, which are
+// ignored. A record without the field, or with an index that the snapshot covers, leaves the replay unchecked.
 import type { Configuration, LogPosition, NodeId } from '@seaworthy/core';
 import { isNodeId } from '@seaworthy/core/internal';
 import { z } from 'zod';

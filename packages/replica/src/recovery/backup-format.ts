@@ -1,3 +1,13 @@
+// A replica's backup begins with the line `seaworthy-replica-backup 1`. Frames follow, which hold a header, the bytes
+// of a snapshot, and an empty frame at the end. A frame is its length (u32, at most 1 MiB), a checksum (u32), and the
+// data. The checksum is the CRC-32 of the length and the data, with the previous frame's checksum as its initial value,
+// so that a missing or moved frame is detected. Numbers are little-endian. The header is JSON, with the `index` of the
+// snapshot.
+//
+// A restore or recovery first writes a member record with a new identity. That record alone does not let the member
+// start. The restore or recovery then stores the state as a snapshot. The snapshot's index is the current clock number
+// (see `../machine/session-policy.ts`), its term is a thousandth of that index, and its only voter is the new member.
+// The log begins at that snapshot.
 import { crc32 } from 'node:zlib';
 
 import { z } from 'zod';
@@ -5,11 +15,6 @@ import { z } from 'zod';
 import { ReplicaError } from '../errors.ts';
 import { describe } from '../machine/check-machine.ts';
 
-/*
- * A backup is a line that names the format, followed by frames: a header in JSON, the bytes of a snapshot, and an empty
- * frame at the end. Each frame begins with its length and a CRC-32 that continues the previous frame's, so that a
- * missing or moved frame is detected.
- */
 const FORMAT = 1;
 const START = 'seaworthy-replica-backup ';
 const FIRST_LINE = `${START}${FORMAT}\n`;

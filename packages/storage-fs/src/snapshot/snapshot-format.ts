@@ -1,3 +1,36 @@
+// The format of a snapshot file. Numbers are unsigned and little-endian, and checksums are CRC-32. The file begins with
+// a header:
+//
+//   bytes  content
+//   8      `SEAWSNP\n`
+//   4      format: 2
+//   4      length of the JSON
+//          JSON: `{"clusterId":…,"index":…,"term":…,"id":…,"configuration":{…}}`
+//   4      checksum of everything so far
+//
+// Then chunks of 1 to 262,144 bytes:
+//
+//   bytes  content
+//   4      length of the data
+//   4      checksum of the length and the data, continuing the checksum before it
+//          data
+//
+// Then the footer, which ends the file:
+//
+//   bytes  content
+//   4      zero
+//   4      number of chunks
+//   8      number of bytes in them
+//   4      checksum of the footer so far, continuing that of the last chunk
+//
+// All chunks except the last have 262,144 bytes. The fields of the JSON are in the order shown above. The configuration
+// is a `Configuration` of `@seaworthy/core`, and its fields are in the order `voters`, `learners`, `outgoing`,
+// `target`, `addresses`. A new snapshot replaces an older one at the same position.
+//
+// `receiving.part` is the beginning of such a file: a header and complete chunks. The transfer is only resumed if the
+// new snapshot has exactly the same header; otherwise the file is started again. On resume, the valid chunks are
+// written again in place, because a failed sync may have lost them without an error. The rest of the file is truncated.
+// When the footer is written and synced, the file gets its final name.
 import { crc32 } from 'node:zlib';
 
 import type { SnapshotMeta } from '@seaworthy/core';

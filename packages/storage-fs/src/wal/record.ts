@@ -1,3 +1,49 @@
+// The format of the records in a log segment, and how a reader treats them. Numbers are unsigned and little-endian, and
+// checksums are CRC-32. Terms and indices have 64 bits.
+//
+// Records follow the header without gaps, aligned to 8 bytes. The first record of a segment is a _hard state_, which
+// holds the node's term and vote.
+//
+//   at  bytes  content
+//   0   4      checksum from byte 4 to the end of the payload; initial value: the salt of the segment
+//   4   4      checksum of the previous record, or the chain start
+//   8   4      length of the payload, in bytes
+//   12  4      durable part: number of bytes of this file that were synced when this record was written
+//   16  4      the lower 32 bits of the segment's sequence number
+//   20  1      type: 1 entry, 2 hard state, 3 compact, 4 reset, 5 mark
+//   21  1      kind of an entry: 0 noop, 1 command, 2 configuration; otherwise 0
+//   22  2      zero
+//   24         payload, then zeros up to the next multiple of eight
+//
+//   type        payload                                                  meaning
+//   entry       term, index, data                                        replaces everything at and after its index
+//   hard state  term, then the candidate voted for as UTF-8, or nothing  replaces term and vote
+//   compact     term, index                                              removes everything up to this position, the
+//                                                                        new base of the log
+//   reset       term, index                                              removes the whole log; it continues after this
+//                                                                        base
+//   mark        nothing                                                  only records the durable part, in its header
+//
+// A reader follows the records. At the first invalid record of the last segment there are four cases:
+//
+// - Only zeros follow: the log ends here.
+// - A valid record follows at any later offset that is a multiple of 8, and its durable part extends beyond the invalid
+//   record's position. So the invalid record had been synced and was damaged later. The log is corrupt.
+// - The watermark shows that more had been stored: bytes beyond this position, a later segment, or a later term or
+//   vote. The end of the log was lost, and the log is corrupt.
+// - Otherwise this is a torn write: the process or machine stopped while writing, and the disk may have kept any of the
+//   sectors. The rest of the segment is overwritten with zeros and synced before anything else is written, so that no
+//   stale record can follow a new one.
+//
+// In all other segments the records must be valid up to the record whose checksum is the chain start of the next
+// segment. In every segment, including the last, the log is corrupt if a valid record does not contain the checksum of
+// its predecessor. A user's value may contain a copy of log records. Such a copy cannot be mistaken for records,
+// because each segment's checksums start from its own random salt.
+//
+// At each start, records that are not proven durable are written again and synced, followed by a record of the type
+// mark. A mark is also written when the log is closed. Segments that hold nothing beyond the log's base are deleted,
+// oldest first, and the directory is synced after each deletion. So entries up to the base may be missing, but no later
+// entry may be.
 import { crc32 } from 'node:zlib';
 
 import type { Entry, EntryKind, HardState, LogIndex, LogPosition, Term } from '@seaworthy/core';
@@ -5,7 +51,7 @@ import { isNodeId } from '@seaworthy/core/internal';
 
 import { align8, readUint53, writeUint53 } from './numbers.ts';
 
-/** See docs/internals/formats.md. Every record begins with a header of this size, at a multiple of eight. */
+/** Every record begins with a header of this size, at a multiple of eight. */
 export const RECORD_HEADER_BYTES = 24;
 /** The term and the index, which precede an entry's data. */
 export const ENTRY_PREFIX_BYTES = 16;

@@ -1,3 +1,34 @@
+// How a damaged log is continued, if the option `repair` is set.
+//
+// The storage keeps the records before the damage. If those records end before the position of the newest snapshot, it
+// keeps none of them. The storage then creates a segment with the next free number. The header of the new segment names
+// the segment that it continues, and the number of valid bytes in that segment. As soon as the new segment has its
+// final name, all segments between the continued segment and the new one are _void_, which means that they are no
+// longer part of the log. The void segments get the suffix `.damaged`, and `.damaged` segments from earlier damage are
+// deleted.
+//
+// The new segment starts with the newest hard state from the log or the watermark, but with the term increased by one
+// and without a vote. The segment's header records two values. Until the log is complete again, the headers of later
+// segments repeat these values, and `load()` reports them:
+//
+// - `lost.term` is the term before that increase. It is the latest term in which this node may have acknowledged
+//   entries that it no longer has.
+// - `lost.last` is the last entry of the damaged log. A _misdirected write_ is a write that the disk has put at the
+//   wrong offset. If such a write has changed the order of the records, the last entry cannot be determined. The
+//   storage recognizes such a write by a valid record whose field "durable part" is smaller than that of an earlier
+//   record.
+//
+// If the storage can tell the terms of the missing entries, `load()` also returns `salvaged`. That field holds the
+// intact entries from the void segments and from the rest of the truncated segment.
+//
+// A node that cannot tell what it lost needs a leader whose log reaches as far as the node's own log did before the
+// damage. If the node does not even know its last entry, it does not vote at all. A node cannot tell what it lost if:
+//
+// - the damage hit the first or last entry of its log, or the border between two terms
+// - a misdirected write landed after the end of the log
+// - the log was reset or rewritten after the damage
+// - more than 64 MiB follow the damage
+// - the node was damaged again before its log was complete
 import { logIndex, term, type HardState } from '@seaworthy/core';
 
 import { attempt, StorageError } from '../errors.ts';

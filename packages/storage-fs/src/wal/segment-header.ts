@@ -1,3 +1,33 @@
+// The format of the header of a log segment. Numbers are unsigned and little-endian, and checksums are CRC-32.
+// `record.ts` specifies the records that follow it.
+//
+// The log is stored in files called _segments_. The log's _base_ is the position just before its first entry, and moves
+// forward when the log is compacted. A new segment is first filled with zeros and synced under a temporary name. Then
+// its header and first record are written and synced. Then it is renamed and its directory synced. By that time the
+// previous segment is complete and durable; it is never written again.
+//
+// The header has 512 bytes:
+//
+//   at   bytes  content
+//   0    8      `SEAWLOG\n`
+//   8    4      format: 1
+//   12   4      salt: random; the initial value for the record checksums of this segment
+//   16   8      sequence number, as in the name
+//   24   8      size of the file
+//   32   4      chain start: the checksum of the last record of the segment before; 0 in the first
+//   36   4      zero
+//   40   16     term and index of the log's base when the segment was created
+//   56   16     term and index of the last entry when the segment was created
+//   72   8      after damage: the segment that this one continues, or 0
+//   80   4      after damage: number of valid bytes of that segment
+//   84   4      1 if the two preceding fields are set, otherwise 0
+//   88   2+128  cluster id: length in bytes, UTF-8
+//   232  2+63   node id: length in bytes, UTF-8
+//   304  8      if entries that were lost to damage are still missing: 1 + the term in which they were lost; otherwise
+//               0
+//   312  4      1 if the end of the damaged log is known, otherwise 0
+//   320  16     term and index of that end
+//   508  4      checksum of bytes 0 to 507
 import { crc32 } from 'node:zlib';
 
 import type { LogPosition, LostEntries } from '@seaworthy/core';

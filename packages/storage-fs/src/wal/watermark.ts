@@ -1,3 +1,25 @@
+// The format of the file `wal/watermark`. Numbers are unsigned and little-endian, and checksums are CRC-32.
+//
+// The watermark is a file that records how far the log is durable, and a copy of the newest term and vote. It has 4608
+// bytes. It holds two slots of 512 bytes, at bytes 0 and 4096, so that a torn write cannot damage both. The valid slot
+// with the higher generation counts. If neither is valid, the log is corrupt.
+//
+//   at   bytes  content
+//   0    8      `SEAWMRK\n`
+//   8    4      format: 1
+//   12   4      zero
+//   16   8      generation: increases with every write; slot 0 has the even ones
+//   24   8      sequence number of the last segment
+//   32   8      number of durable bytes of that segment
+//   40   8      term
+//   64   2+63   the candidate voted for in that term: length in bytes, UTF-8
+//   508  4      checksum of bytes 0 to 507; initial value: the checksum of `<cluster>\n<node id>`
+//
+// All other bytes are zero. Both slots are written and synced after every new hard state and every new segment, and at
+// each start and stop, before the operation is reported as done. Whenever the log becomes idle, one slot is written
+// without a sync. That slot survives a crash of the process, and usually a power failure too. The slot is written
+// without delay, because only the watermark can show that a log has lost its newest acknowledged write. Without it,
+// such a log looks like a log that never had the write.
 import { crc32 } from 'node:zlib';
 
 import type { HardState } from '@seaworthy/core';

@@ -1,3 +1,44 @@
+// The connections and frames of the peer protocol, version 2.
+//
+// Numbers are big-endian. `u53` is an integer below 2^53 in eight bytes. A body of the type JSON is an object in UTF-8,
+// and is at most `maxHeaderBytes` long. This limit and the others that the protocol names are in `../limits.ts`. Any
+// violation of this protocol closes the connection with the WebSocket close code 4400.
+//
+// The node that opens a connection is the dialler, and the other node is the acceptor. The dialler requests a WebSocket
+// (RFC 6455, version 13, no extensions, no subprotocol) at one of these paths:
+//
+// - `/raft/v1/messages`: Raft messages from the dialler to the acceptor. The acceptor only sends its part of the
+//   handshake;
+// - `/raft/v1/snapshot`: one snapshot from the dialler to the acceptor, and the reply;
+// - `/raft/v1/question`: one request outside Raft (the transport's `ask`), and the reply. A transport without an
+//   `answer` hook lacks this path (HTTP 404).
+//
+// If a node's transport is open but has not been started, the node closes connections to the first two paths with 4503,
+// before the handshake.
+//
+// The last part of the path names the connection's _channel_. Every WebSocket message, called a _frame_ below, is
+// binary. Its first byte is the kind, and the column "on" gives the channels that carry it:
+//
+//   kind         byte  body                                 on                  sent by
+//   `greeting`   0x01  JSON                                 all                 both
+//   `proof`      0x02  32 bytes                             all                 both
+//   `messages`   0x10  one or more of: u32 length, message  messages            dialler
+//   `notice`     0x11  any JSON value                       messages            dialler
+//   `keepalive`  0x12  empty                                messages            dialler
+//   `redial`     0x13  empty                                messages            dialler
+//   `offer`      0x20  JSON                                 snapshot            dialler
+//   `chunk`      0x21  bytes of the snapshot                snapshot            dialler
+//   `end`        0x22  u53: bytes of all chunks             snapshot            dialler
+//   `abort`      0x23  JSON: `reason`                       snapshot            dialler
+//   `credit`     0x24  u53: bytes allowed since the offer   snapshot            acceptor
+//   `stored`     0x25  empty                                snapshot            acceptor
+//   `refused`    0x26  JSON: `reason`, `retryable`          snapshot, question  acceptor
+//   `accepted`   0x27  u53: bytes the acceptor already has  snapshot            acceptor
+//   `question`   0x30  any JSON value                       question            dialler
+//   `answer`     0x31  any JSON value                       question            acceptor
+//
+// After the handshake both sides may send pings (RFC 6455 §5.5.2). A ping can be stuck behind a long frame, so a
+// receiver takes any arriving bytes as a sign of life, even in the middle of a frame.
 import type { Message } from '@seaworthy/core';
 
 import { badFrame, ByteReader, ByteWriter } from './bytes.ts';

@@ -1,3 +1,43 @@
+// The format of Raft's messages in the peer protocol. Numbers are big-endian, and `u53` is an integer below 2^53 in
+// eight bytes.
+//
+// A message begins with its version (u8, 2), type (u8) and term (u53). These fields follow:
+//
+//   type  message               fields
+//   1     `pre-vote-request`    last index u53, last term u53
+//   2     `pre-vote-response`   granted u8 (0, 1)
+//   3     `vote-request`        last index u53, last term u53, transfer u8 (0, 1)
+//   4     `vote-response`       granted u8 (0, 1)
+//   5     `append-request`      previous index u53, previous term u53, commit u53, round u53, count u32, entries
+//   6     `append-accepted`     match u53, round u53
+//   7     `append-rejected`     previous index u53, hint index u53, hint term u53, round u53
+//   8     `heartbeat-request`   commit u53, round u53
+//   9     `heartbeat-response`  round u53
+//   10    `timeout-now`         last index u53, last term u53
+//   11    `read-request`        incarnation u53, id u53
+//   12    `read-response`       incarnation u53, id u53, index u53
+//   13    `propose-request`     incarnation u53, id u53, count u32, commands
+//   14    `propose-accepted`    incarnation u53, id u53, first index u53
+//   15    `propose-refused`     incarnation u53, id u53
+//   16    `entries-request`     from u53, through u53, term of the entries u53
+//   17    `entries-response`    from u53, count u32, entries
+//   18    `early-commit`        index u53
+//   19    `commit-request`      index u53
+//
+// `round` numbers the leader's confirmations of reads, and a follower echoes the number. `match` is the index up to
+// which the follower's log agrees with the leader's. The hint is the last position at which the two logs can still
+// agree. `incarnation` identifies one start of the node that sent the request. An entry consists of its kind (u8: 0
+// noop, 1 command, 2 configuration), term (u53), length (u32) and data. The first entry has the index after the
+// previous index; in an `entries-response` it has the index `from`. A command consists of its length (u32) and data.
+//
+// With `early-commit`, a leader lets a follower commit up to an index once the follower has stored the entries. A
+// leader sends it only if all members know the type. With `commit-request`, a follower that has open watches asks to be
+// told at once when the index commits, and to commit later entries early. It sends the request in the frames of its
+// answers to appends and heartbeats.
+//
+// Messages that are sent in one turn of the event loop share a frame, as long as they fit into 1 MiB together. One
+// frame contains at most 262,144 messages, entries and commands in total, because in memory each takes much more space
+// than in the frame.
 import type { Entry, EntryKind, LogIndex, LogPosition, Message, RequestName, Term } from '@seaworthy/core';
 
 import { badFrame, ByteReader, ByteWriter } from './bytes.ts';
@@ -114,7 +154,7 @@ function encodedEntriesSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** Encodes one message; docs/internals/formats.md#peer-protocol-version-2 has the layout. */
+/** Encodes one message. */
 export function encodeMessage(message: Message): Uint8Array {
   const writer = new ByteWriter(encodedMessageSize(message));
   writeMessage(writer, message);

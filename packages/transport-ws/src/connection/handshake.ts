@@ -1,3 +1,39 @@
+// The handshake of the peer protocol consists of four frames (see `../codec/frame.ts`):
+//
+// 1. dialler → `greeting`
+// 2. acceptor → `greeting`
+// 3. dialler → `proof`
+// 4. acceptor → `proof`
+//
+// A greeting: `{"version": 2, "cluster": "…", "from": "a", "to": "b", "channel": "messages" | "snapshot", "nonce": "32
+// hexadecimal digits", "facts": {"name": "text"}, "checksums": "crc32", "control": "500/4", "messageTypes": 19}`.
+// `version` is checked first; a later version may change everything else. Unknown fields are ignored. `messageTypes` is
+// the highest type of message that the node knows, and 17 if it is absent. The node is sent no higher type.
+//
+// A proof is an HMAC-SHA-256. Its key is the secret that the nodes share, or is empty if they have none. Its input
+// consists of these parts, in order:
+//
+// 1. the sender's role, `dialler` or `acceptor`, in ASCII
+// 2. the SHA-256 of the dialler's greeting frame, including the kind byte
+// 3. the SHA-256 of the acceptor's greeting frame, including the kind byte
+//
+// Every frame after the proofs ends with the CRC-32 (IEEE, as in zlib) of its preceding bytes, including the kind byte,
+// as u32. These four bytes do not count towards the limits.
+//
+// A greeting must contain `"checksums": "crc32"` and the field `control` (see `../messages/link-monitor.ts`). A node
+// that omits either runs a release that is too old for a rolling upgrade. The other side closes the connection with
+// 4426, and with a reason that tells the operator what to do.
+//
+// Raft messages do not contain their sender, which is always the dialler. A newer connection from the same node for the
+// same channel closes the older one with 4409. A dialler that is not among the acceptor's peers is refused with 4404
+// and may retry after a delay.
+//
+// The `facts` in a greeting are names and values that the program defines. After the proofs, each side may reject the
+// other because of the facts that the other side has sent. The rejecting side closes the connection with 4403 (another
+// cluster) or 4412 (the peer's data is older than when it was last seen) and a reason. The acceptor sends its proof
+// first, so that the dialler can trust the rejection. In WebSocket, the reply to a close frame repeats that frame's
+// content. So if a node receives a close frame that equals the one it has just sent, it does not take the frame as a
+// rejection.
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 
 import type { NodeId, PeerFacts, Random } from '@seaworthy/core';

@@ -1,3 +1,20 @@
+// The control frames of the peer protocol.
+//
+// A `notice` is a request outside Raft that gets no reply. The leader uses notices to send its _commit marks_. These
+// say which committed entries each voter is known to have stored, and serve to detect stale copies of a disk.
+//
+// The greeting's field `control` consists of the limits `pingIntervalMs` and `maxSilentPings`, as in `500/4`. If two
+// nodes have the same value, `keepalive` and `redial` replace pings while the nodes have a connection for messages in
+// each direction. With the default limits, a node checks its peers twice a second:
+//
+// - It sends `keepalive` on its outgoing connection if that connection has been unused for 250 ms.
+// - If the incoming connection is closed or has been silent for 750 ms, the node pings on both connections. It closes
+//   any connection that is still silent 2.5 s after the peer was last heard.
+// - If the incoming connection is closed and the peer has not been heard for 2 s, the node sends `redial`. The peer
+//   then gives up its own outgoing connection, unless something has arrived on that connection within the last second.
+//
+// So if a node hears from a peer and gets no `redial`, it knows that both directions work. A ping every 30 s measures
+// the round trip.
 import type { Cancel, Clock, NodeId } from '@seaworthy/core';
 
 import { buildFrame } from '../codec/frame.ts';

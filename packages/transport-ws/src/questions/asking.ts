@@ -1,3 +1,11 @@
+// The transport's method `ask` sends one request outside Raft. The handshake is the same as for the other channels,
+// with these differences: the greeting of the dialler has no `to`, because it only knows an address; `channel` is
+// `question`; and there are no facts. The dialler does not have to be a peer, and may be the acceptor itself.
+//
+// 1. dialler → `question`, within the handshake timeout.
+// 2. acceptor → `answer` or `refused`; then it closes.
+//
+// Each JSON value is at most `maxQuestionBytes` long.
 import { badFrame } from '../codec/bytes.ts';
 import { buildValueFrame, readJsonBody, readJsonValue, stringField } from '../codec/json.ts';
 import { openFrame } from '../codec/frame.ts';
