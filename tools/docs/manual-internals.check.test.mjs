@@ -62,7 +62,7 @@ describe('the page on the layout', () => {
   for (const [name, layers] of Object.entries(LAYERS)) {
     const table = page.first('layer', name);
     table.rows = [
-      ...layers.flatMap((paths, at) => rowsOfLayer(at + 1, [paths].flat(), table.rows)),
+      ...layers.flatMap((paths, at) => rowsOfLayer(at + 1, [paths].flat(2), table.rows)),
       ...table.rows.filter(([layer]) => layer === 'tests'),
     ];
   }
@@ -80,14 +80,14 @@ describe('the page on the layout', () => {
 
 it('the page on the state machine lists its folders', () => {
   const folders = entriesOf('packages/kv-server/src/machine').filter((entry) => entry.isDirectory());
-  const listed = ManualPage.read('internals/architecture.md#the-state-machine').section('Folders').names();
+  const listed = ManualPage.read('internals/architecture.md#the-state-machine').names();
   expect(listed).toEqual(folders.map(({ name }) => name).sort());
 });
 
 it('the page on adding things names only files that exist', () => {
   const missing = [];
   let folder = '';
-  for (const span of codeSpans(ManualPage.read('internals/development.md#adding-an-operation-an-option-a-fault-a-workload-or-an-environment').text)) {
+  for (const span of codeSpans(ManualPage.read('internals/development.md#adding-a-feature').text)) {
     if (/^(?:docs|packages\/[\w/-]+)$/.test(span)) folder = span;
     if (!/^[\w./-]+\.(?:ts|md)$/.test(span)) continue;
     const path = span.startsWith('docs/') ? span : `${folder}/${span}`;
