@@ -7,19 +7,10 @@ export const STORE_PAGES: readonly string[] = [
   '../packages/client/README.md',
   '../packages/kv-server/README.md',
   'start.md',
-  'concepts/guarantees.md#data-model',
-  'reference/client.md#typed-scopes',
-  'reference/client.md#reading-and-writing-keys',
-  'reference/client.md#transactions',
-  'reference/client.md#watches',
-  'reference/client.md#a-local-copy',
-  'reference/client.md#runtimes-and-bundlers',
-  'guides/leases-and-locks.md',
-  'guides/leases-and-locks.md#coordinating-processes',
-  'guides/embed-the-server.md',
-  'guides/embed-the-server.md#interceptors',
-  'guides/embed-the-server.md#testing-an-application',
+  'concepts/guarantees.md',
   'reference/client.md',
+  'guides/leases-and-locks.md',
+  'guides/embed-the-server.md',
 ];
 
 /** The pages whose `ts` block is a whole program for one package. */

@@ -43,7 +43,7 @@ describe('the shell sessions of the manual print the output that is shown', () =
     .each([
       'start.md',
       'reference/client.md#transactions',
-      'reference/http.md',
+      'reference/http.md#http-api',
       'reference/http.md#line-protocol',
       'reference/errors.md',
     ])('%s', async (path) => {

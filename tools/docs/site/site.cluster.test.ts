@@ -26,8 +26,8 @@ it('the site build writes the report of the stored run', () => {
 
 it("the site's configuration renders a link of the manual as a link to the HTML page", async () => {
   const { srcDir, markdown, pages } = await resolveConfig(HERE, 'build', 'production');
-  expect(pages).toContain('guides/watches.md');
+  expect(pages).toContain('guides/leases-and-locks.md');
   const renderer = await createMarkdownRenderer(srcDir, markdown);
-  const html = renderer.render('[Start](../start.md)', { relativePath: 'guides/watches.md' });
+  const html = renderer.render('[Start](../start.md)', { relativePath: 'guides/leases-and-locks.md' });
   expect(html).toContain('href="/start.html"');
 });

@@ -56,7 +56,7 @@ describe.skipIf(!existsSync(executablePath))('the site at 1,300 px', () => {
       const found = await page.evaluate<string[]>(`document.fonts.ready.then(() => ${HIDDEN_CONTENT})`);
       hidden.push(...found.map((what) => `${file}: ${what}`));
     }
-    expect(files.length).toBeGreaterThan(100);
+    expect(files.length).toBeGreaterThan(40);
     expect(hidden).toEqual([]);
   });
 

@@ -11,13 +11,13 @@ import { sidebarOf } from './sidebar.ts';
 const REPOSITORY = 'https://git.example/a/b';
 
 it.each([
-  ['watches.md#resume', '/guides/watches.md#resume'],
+  ['from-etcd.md#alarms', '/guides/from-etcd.md#alarms'],
   ['../README.md#contribute', '/index.md#contribute'],
   ['../../docker/chart', `${REPOSITORY}/blob/main/docker/chart`],
   ['#here', '#here'],
   ['https://example.com/a.md', 'https://example.com/a.md'],
 ])('the link %s in a guide becomes %s on the site', (link, expected) => {
-  expect(linkOnSite('guides/transactions.md', link, REPOSITORY)).toBe(expected);
+  expect(linkOnSite('guides/leases-and-locks.md', link, REPOSITORY)).toBe(expected);
 });
 
 it('a link that leaves the manual is dropped if the repository has no address', () => {
