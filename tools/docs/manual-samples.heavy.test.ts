@@ -41,7 +41,7 @@ describe('the samples of the manual', () => {
 
   it('check a history, both from the command line and from code', async () => {
     const page = ManualPage.read('guides/check-a-history.md');
-    await writeFile(join(project, 'history.jsonl'), page.blocks('jsonl').join(''));
+    await writeFile(join(project, 'history.jsonl'), page.section('Record').blocks('jsonl').join(''));
     const [command = ''] = page.section('Check').blocks('sh');
     const args = command.trim().replace('npx porcupine ', '').split(' ');
     const [sentence = 'no output is shown'] = page.section('Check').blocks('text');

@@ -23,9 +23,17 @@ it('the manual lists the commands and flags of seaworthy-chaos', async () => {
   const page = new PageTables('docs/reference/chaos.md');
   const commands = await listedInHelp([], /(?<=^ {2})(?!help)[a-z]+(?= )/gm);
   listNames(page.all('command'), commands);
+  const topicsOfRun = [
+    'System',
+    'Workload',
+    'Faults',
+    'Runs and results',
+    'Only for Seaworthy',
+    'Simulation',
+  ];
   for (const command of commands)
     listNames(
-      page.all('flag', code(command)),
+      (command === 'run' ? topicsOfRun : [code(command)]).flatMap((section) => page.all('flag', section)),
       await listedInHelp([command], /(?<=^ {2}(?:-[^h], )?)--[a-z-]+/gm),
     );
   await page.expectUpToDate();
