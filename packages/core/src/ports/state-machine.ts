@@ -17,8 +17,8 @@ export interface StateMachine<Result> {
   /**
    * Captures the state as it is at this call. Its parts are read later, while commands continue to be applied. In an
    * `async *` method, only the code before the first `yield` or `await` sees that state. A method that returns the
-   * generator of another method must copy the state itself, because that generator starts only later. If the call fails,
-   * the log is kept, and another snapshot is tried later.
+   * generator of another method must copy the state itself, because that generator starts only later. If the call
+   * fails, the log is kept, and another snapshot is tried later.
    */
   snapshot(): SnapshotBytes;
   /** Replaces the state with the snapshot in `chunks`. It must read all chunks before it resolves. */

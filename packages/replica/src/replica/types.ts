@@ -199,8 +199,8 @@ export interface Replica<Machine extends AnyStateMachine> extends AsyncDisposabl
    */
   readonly closed: Promise<void>;
   /**
-   * Gives the calls in flight 2.5 seconds to finish, hands over leadership, and closes the disk and the network. Safe to
-   * call twice.
+   * Gives the calls in flight 2.5 seconds to finish, hands over leadership, and closes the disk and the network. Safe
+   * to call twice.
    */
   stop(): Promise<void>;
 }
