@@ -3,7 +3,8 @@
 // SEAWORTHY_CLOCK_FILE names, which holds a setting as JSON:
 //   { sequence, sinceMs, offsetMs, rate, clocks: 'wall' | 'wall-and-monotonic' }
 // where sinceMs is the host's wall time when it was set. The program knows nothing of it. The shim cannot reach native
-// code that asks the system for the time; docs/reference/chaos-faults.md lists those clocks.
+// code that asks the system for the time; docs/reference/chaos-faults.md lists those clocks. It also misses a context
+// that is created from a `Proxy`. Performance entries and the time stamps of events use the real monotonic clock.
 
 const { AsyncResource } = require('node:async_hooks');
 

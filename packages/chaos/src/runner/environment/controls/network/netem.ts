@@ -34,6 +34,9 @@ export interface NetemCount {
  * A script that replaces the shaping of a node's outgoing traffic. On each device that leads to a peer, the link gets
  * an htb class that limits its rate, with a netem qdisc that adds its delay. Packets that no filter assigns to a class
  * pass through htb unshaped.
+ *
+ * The kernel needs `sch_netem`, `sch_htb` and `cls_u32`. With netem, jitter spans at most 4.3 s. The first 1,600 bytes
+ * after a link has been idle pass without waiting, so a limit on the rate has an effect only on a busy link.
  */
 export function netemScript(links: readonly ShapedAddresses[], sparedPorts: readonly number[]): string {
   const spared = [

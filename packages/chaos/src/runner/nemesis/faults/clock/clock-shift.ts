@@ -21,6 +21,9 @@ const SHIFTS_SECONDS = [60, 3600, 86_400, 25 * 86_400, 50 * 86_400];
 /**
  * Restarts a node with its monotonic clock ahead. When the fault ends, the node is restarted without the shift, as
  * after a reboot. The kernel applies the shift, so it also works on Go programs and statically linked ones.
+ *
+ * The fault finds programs that store monotonic times, send them to peers, or keep them in 32 bits. In Erlang,
+ * `erlang:monotonic_time` begins at the same value at each start, so the fault usually amounts to just two restarts.
  */
 export const clockShift: Fault<ShiftPlan, ShiftState> = {
   name: 'clock-shift',
