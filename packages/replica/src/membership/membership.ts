@@ -20,7 +20,7 @@
 //
 // A node cannot see on its own disk that the disk was rolled back. The evidence is on its peers, and they may be down
 // when it starts. That is why several guards look for a rollback, at different times. A rollback goes unnoticed if the
-// node meets no peer with evidence; docs/operating/members.md#membership lists these cases.
+// node meets no peer with evidence; docs/operating/members.md#detecting-stale-copies lists these cases.
 //
 // Read this file first: it connects the parts, and answers the requests of peer-requests.ts. Then read member-record.ts
 // and member-id.ts, and follow the life of a node.
