@@ -72,7 +72,7 @@ it.concurrent('the test that init writes runs under node:test as the manual show
   const folder = await initialized(context);
   await mkdir(join(folder, 'node_modules', '@seaworthy'), { recursive: true });
   await symlink(PACKAGE, join(folder, 'node_modules', '@seaworthy', 'chaos'));
-  const [sample = ''] = ManualPage.read('reference/chaos-test-file.md').blocks('js');
+  const [sample = ''] = ManualPage.read('reference/chaos-test-file.md#from-a-test-runner').blocks('js');
   // A busy machine may perform few operations in two seconds.
   await writeFile(
     join(folder, 'chaos', 'sample.mjs'),

@@ -16,7 +16,9 @@ async function init(): Promise<string> {
 
 it('init writes the test that the manual shows, which has at most 50 lines', async () => {
   const test = await readFile(join(await init(), 'test.mjs'), 'utf8');
-  expect(ManualPage.read('reference/chaos-test-file.md').blocks('js').at(-1)).toBe(test);
+  expect(ManualPage.read('reference/chaos-test-file.md#the-test-that-init-writes').blocks('js')).toEqual([
+    test,
+  ]);
   expect(test.split('\n').length).toBeLessThanOrEqual(50);
 });
 

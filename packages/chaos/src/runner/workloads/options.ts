@@ -13,7 +13,9 @@ export interface KeyOptions {
    * write stays visible.
    */
   readonly keys?: number;
-  /** A key is retired after this many operations, so that reads and histories stay short. */
+  /**
+   * A key is retired after this many operations, so that reads and histories stay short. Default 100, or 200 for `kv`.
+   */
   readonly operationsPerKey?: number;
 }
 

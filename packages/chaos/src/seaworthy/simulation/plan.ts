@@ -188,7 +188,10 @@ export interface Plan extends ClusterPlan {
   readonly trialSite?: Site;
   /** Default: ordered keys are not used. */
   readonly keysLoad?: KeysLoad;
-  /** Default: no such transactions. */
+  /**
+   * Default: no such transactions. Plans that test features together have none, because they restore the cluster from
+   * a backup or recover it from a disk, which may lose committed transactions.
+   */
   readonly transactionLoad?: TransactionLoad;
   /**
    * A feature scenario, whose clients and checks replace those of `clients`, `operationsPerSecond`, `load`,

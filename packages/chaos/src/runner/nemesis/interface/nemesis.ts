@@ -103,7 +103,10 @@ export interface Outline extends Pick<Environment, 'nodes' | 'system' | 'relay'>
 
 /** Injects faults while the clients run. */
 export interface Nemesis {
-  /** The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. */
+  /**
+   * The kinds of faults it injects. The run is inconclusive unless a fault of each is recorded as `installed`. A kind
+   * such as `outage-db` also counts for the name `outage`, unless it is itself among the names, or both are built in.
+   */
   readonly names: readonly string[];
   /** What the environment must set up for these faults before the nodes start. */
   readonly facilities?: readonly Facility[];
