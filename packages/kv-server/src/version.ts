@@ -13,7 +13,10 @@ function versionOf(manifest: string): string {
   return version;
 }
 
-/** The etcd version that the server reports. Clients use it to decide which features to enable. */
+/**
+ * The etcd version that the server reports. Clients use it to decide which features to enable, and kubeadm and the Go
+ * client's `RejectOldCluster` refuse old versions.
+ */
 export const ETCD_VERSION = '3.6.6';
 
 /** The version that the server reports for the cluster and its storage, which has no patch level in etcd. */
