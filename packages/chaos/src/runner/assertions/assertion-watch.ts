@@ -29,7 +29,10 @@ export class AssertionWatch {
     this.#sdk = new SdkAssertions(report);
     environment.watchSdkOutput?.(this.#sdk);
     const source = {
-      nodes: () => environment.pool?.names ?? environment.nodes.map(({ id }) => id),
+      nodes: () => [
+        ...(environment.pool?.names ?? environment.nodes.map(({ id }) => id)),
+        ...(environment.otherServices ?? []),
+      ],
       logFile: (node: string) => environment.logFile(node),
       timeOf,
     };

@@ -36,6 +36,17 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('containers (SEAWOR
     await expect(running.stop()).rejects.toThrow(/app failed the assertion `first`\napp logged `panic`/);
   });
 
+  it('are searched even if their service is not a node', async () => {
+    const [compose, image] = [join(scratch(), 'compose.json'), await helperImage()];
+    const listen = escapeDollars(SERVER.split('\n').at(-1) ?? '');
+    const app = { image, entrypoint: ['perl', '-MIO::Socket::INET', '-e', listen], expose: [7000] };
+    const migrate = { image, entrypoint: ['echo', 'panic'] };
+    const depends_on = { migrate: { condition: 'service_completed_successfully' } };
+    writeFileSync(compose, JSON.stringify({ services: { app: { ...app, depends_on }, migrate } }));
+    const running = await startSystem({ compose, system: { name: 'app', logs: { never: [/^panic$/] } } });
+    await expect(running.stop()).rejects.toThrow(/migrate logged `panic`/);
+  });
+
   it('have a log that says so if the engine does not deliver it', async () => {
     const file = join(scratch(), 'n1.log');
     await saveLogs('seaworthy-no-such-container', file);

@@ -1,6 +1,6 @@
 import type { NoteRecord } from '../history/event.ts';
 
-/** The first failure of one assertion on one node. */
+/** A failure of one assertion on one node. */
 export interface FailedAssertion extends NoteRecord {
   readonly kind: 'assertion';
   readonly node: string;
@@ -10,9 +10,14 @@ export interface FailedAssertion extends NoteRecord {
 /** Beyond this many, failures add nothing to the verdict, and would only bloat the history and the report. */
 const MOST_FAILURES = 50;
 
-/** Passes on only the first failure of each assertion on each node. */
+/** A broad pattern may match several different errors, but must leave room for the other patterns. */
+const MOST_VARIANTS = 3;
+
+/** Passes on only the first failure of each assertion on each node, in up to three variants. */
 export class FirstFailures {
-  readonly #seen = new Set<string>();
+  /** By node and assertion. */
+  readonly #variants = new Map<string, Set<string>>();
+  #count = 0;
   readonly #onFailure: (failure: FailedAssertion) => void;
 
   constructor(onFailure: (failure: FailedAssertion) => void) {
@@ -20,10 +25,12 @@ export class FirstFailures {
   }
 
   /** `describe` is called only for a failure that is passed on. */
-  add(node: string, assertion: string, describe: () => Omit<NoteRecord, 'kind'>): void {
-    const key = `${node}\n${assertion}`;
-    if (this.#seen.size >= MOST_FAILURES || this.#seen.has(key)) return;
-    this.#seen.add(key);
+  add(node: string, assertion: string, describe: () => Omit<NoteRecord, 'kind'>, variant = ''): void {
+    if (this.#count >= MOST_FAILURES) return;
+    const seen = this.#variants.getOrInsertComputed(`${node}\n${assertion}`, () => new Set());
+    if (seen.size >= MOST_VARIANTS || seen.has(variant)) return;
+    seen.add(variant);
+    this.#count++;
     this.#onFailure({ ...describe(), kind: 'assertion', node, assertion });
   }
 }

@@ -45,6 +45,21 @@ describe('LogSearch', () => {
     expect(failures).toMatchObject([{ node: 'n1', log: ['pänic'], at: 3 }]);
   });
 
+  it('notices that a log was truncated, although it has grown longer since', async () => {
+    const { search, file } = searching({ never: ['panic'] });
+    writeFileSync(file, 'first start\n');
+    await search.advance();
+    writeFileSync(file, 'the second start\n');
+    expect((await search.finish()).losses).toEqual([expect.stringContaining('the node truncated it')]);
+  });
+
+  it('reports up to three different lines that match one pattern', async () => {
+    const { search, file, failures } = searching({ never: ['panic'] });
+    writeFileSync(file, ['a at 1', 'a at 22', 'b', 'c', 'd'].map((what) => `panic: ${what}\n`).join(''));
+    await search.finish();
+    expect(failures.flatMap(({ log }) => log)).toEqual(['panic: a at 1', 'panic: b', 'panic: c']);
+  });
+
   it('reports a pattern once, so that many matches hide no other pattern', async () => {
     const { search, file, failures } = searching({ never: ['noise', 'panic'] });
     writeFileSync(file, `${'noise\n'.repeat(100_000)}panic\n`);

@@ -8,6 +8,7 @@ import { isEmptiedLine } from '../environment/emptied.ts';
 import { LineReader, type Line } from '../environment/logs/line-reader.ts';
 import { readIncomplete } from '../environment/logs/log-ends.ts';
 import type { LogPatterns } from '../environment/logs/log-patterns.ts';
+import type { NoteRecord } from '../history/event.ts';
 import type { AssertionCoverage } from '../history/run-notes.ts';
 import { FirstFailures, type FailedAssertion } from './findings.ts';
 
@@ -101,14 +102,17 @@ export class LogSearch {
     for (const pattern of this.#never) {
       const position = pattern.find(line);
       if (position < 0) continue;
-      this.#failures.add(node, pattern.name, () => {
+      const describe = (): Omit<NoteRecord, 'kind'> => {
         const shown = position > LEAD_CHARACTERS ? `…${line.slice(position - LEAD_CHARACTERS)}` : line;
         return {
           description: `${node} logged ${quote(shown)}, which matches ${pattern.name}`,
           log: [line.length > KEPT_CHARACTERS ? shown.slice(0, KEPT_CHARACTERS) : line],
           ...definedOf({ at: this.#source.timeOf(node, offset) }),
         };
-      });
+      };
+      // Lines that differ only in their numbers, such as times and ids, report the same error.
+      const variant = line.slice(position, position + KEPT_CHARACTERS).replaceAll(/\d+/g, '0');
+      this.#failures.add(node, pattern.name, describe, variant);
     }
   }
 }

@@ -39,6 +39,20 @@ async function collecting(): Promise<{
 
 describe("the output of Antithesis' SDKs", () => {
   it.each([
+    ['false, "details": {"ratio": NaN, "most": -Infinity}', true],
+    ['true, "details": {"ratio": NaN, "text": "a \\" NaN"}', false],
+    ['null', true],
+    ['[]', true],
+    ['3', false],
+  ])('may have the condition %s, as Python writes it', (condition, fails) => {
+    const failed: unknown[] = [];
+    const sdk = new SdkAssertions((failure) => failed.push(failure));
+    const text = record('always', false).replace('"condition":false', `"condition": ${condition}`);
+    sdk.onLine('n1', { text, offset: 0, kind: 'whole' });
+    expect([failed.length > 0, sdk.coverage?.losses]).toEqual([fails, []]);
+  });
+
+  it.each([
     ['always', [], false, false],
     ['always', [true], false, true],
     ['always', [true, false], true, true],

@@ -13,12 +13,20 @@ const MOST_TRACKED = 10_000;
 /** The Go SDK fails this assertion of its own in every program that was built without cgo. */
 const GO_BUILD_ADVICE = 'Go application under test compiled with CGO enabled';
 
+/** Python writes these numbers although JSON has none. Strings are matched too, so that they stay as they are. */
+const NON_FINITE = /("(?:\\.|[^"\\])*")|-?Infinity|NaN/g;
+
+/** Python's SDK writes the condition as the program gave it, and an empty list or dictionary is false there. */
+function isTrue(condition: unknown): boolean {
+  return typeof condition === 'object' ? Object.keys(condition ?? {}).length > 0 : Boolean(condition);
+}
+
 const assertionSchema = z.object({
   // `unreachable` is of the type `reachability`, and `alwaysOrUnreachable` of the type `always`. Neither must be hit.
   assert_type: z.enum(['always', 'sometimes', 'reachability']),
   must_hit: z.boolean(),
   hit: z.boolean(),
-  condition: z.boolean(),
+  condition: z.unknown().transform(isTrue),
   message: z.string(),
   location: z
     .object({ file: z.string().min(1), begin_line: z.number() })
@@ -56,11 +64,14 @@ export class SdkAssertions implements SdkListener {
     if (kind === 'piece') return this.onLoss(node, 'a record is longer than a mebibyte');
     let json: unknown;
     try {
-      json = JSON.parse(text);
+      json = JSON.parse(text.replaceAll(NON_FINITE, (found, string?: string) => string ?? `"${found}"`));
     } catch {
       // A kill that tears the last record might as well have come just before it.
       if (kind === 'open') return;
-      return this.onLoss(node, 'a record is damaged; processes that start together need an SDK that appends');
+      return this.onLoss(
+        node,
+        `the record ${quote(text)} is damaged; processes that start together need an SDK that appends`,
+      );
     }
     const { data, success } = recordSchema.safeParse(json);
     if (!success) this.onLoss(node, `the format of ${quote(text)} is unknown`);

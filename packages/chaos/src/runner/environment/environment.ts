@@ -351,6 +351,8 @@ export interface Environment {
   setDisk?(node: string, fault: DiskFault | null): Promise<void>;
   /** The log file of each node, complete once `stop` has resolved. */
   logFile(node: string): string;
+  /** @internal Once `stop` has resolved: the services that are not nodes, which have a {@link logFile} too. */
+  readonly otherServices?: readonly string[];
   /** @internal What a node or service has printed so far. Missing where its log file is always up to date. */
   readLog?(node: string): Promise<string>;
   /**

@@ -1,5 +1,7 @@
 // A system may name two versions, each as a command or as an image. Every node starts on the first. An environment
 // remembers the version of each node, so that a node which a fault restarts comes back on the version that it ran.
+import { isDeepStrictEqual } from 'node:util';
+
 import { z } from 'zod';
 
 import { ChaosError } from '../../errors.ts';
@@ -84,13 +86,17 @@ export class NodeVersions {
 
   /**
    * Throws `environment_unavailable` if the program of a version is missing. Otherwise the mistake would show only in
-   * the middle of the run.
+   * the middle of the run. Throws `bad_arguments` if both versions have the same command, which would test no upgrade.
    */
   async checkPrograms(
     context: NodeContext,
     isFound: (command: NodeCommand) => boolean | Promise<boolean>,
   ): Promise<void> {
-    for (const one of versionsOf(this.#system, context.id) ?? []) {
+    const versions = versionsOf(this.#system, context.id);
+    if (versions === undefined) return;
+    if (isDeepStrictEqual(this.#commandOf(versions[0], context), this.#commandOf(versions[1], context)))
+      throw new ChaosError('bad_arguments', `versions: both versions give ${context.id} the same command`);
+    for (const one of versions) {
       const command = this.#commandOf(one, context);
       if (await isFound(command)) continue;
       throw new ChaosError(

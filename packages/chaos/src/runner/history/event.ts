@@ -203,6 +203,7 @@ export const NOTE_KINDS = [
   'stale-leader',
   'runner-stall',
   'missing-data',
+  'data-intact',
   'assertion',
 ] as const;
 
@@ -211,6 +212,7 @@ export interface NoteRecord {
   /**
    * - `crash`: a node exited or restarted, and the runner had not caused it.
    * - `exit`: an exit that violates no rule.
+   * - `data-intact`: before a rollback, the second version returned all the data that was read.
    * - `protocol`: a node printed something that is not a valid message.
    * - `topology`: the runner stopped, paused or started a node, or changed the cut links.
    * - `versions`: the version that each node runs from now on.

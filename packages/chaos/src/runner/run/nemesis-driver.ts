@@ -37,8 +37,10 @@ interface DriverParts extends Pick<LiveRun, 'view' | 'clients' | 'policy' | 'rec
   readonly minOperations: () => number;
   /** The clock of the waits for the system. */
   readonly nowMs: () => number;
-  /** Set if the faults are to end once data seems to be lost. */
+  /** Set if the workload's data can be read before the end. */
   readonly missingData: MissingDataHold | undefined;
+  /** Whether the faults are to end once data seems to be lost. */
+  readonly stopAtFirstViolation: boolean;
 }
 
 /**
@@ -249,8 +251,8 @@ export class NemesisDriver {
   }
 
   async #awaitMissingData(run: LiveRun): Promise<boolean> {
-    const { missingData, progress } = this.#parts;
-    if (missingData?.isDue !== true) return true;
+    const { missingData, progress, stopAtFirstViolation } = this.#parts;
+    if (!stopAtFirstViolation || missingData?.isDue !== true) return true;
     progress.holdsFaultsFor('a missing write to appear', () => missingData.describe());
     await this.#awaitWork(() => missingData.wait(run));
     progress.holdsFaultsFor(undefined);

@@ -183,7 +183,6 @@ export class Run {
     // The runner counts the messages that it relays, and further reads would change that figure.
     const mayRecheck = !this.#waives('durability') && environment.relay === undefined;
     const rechecks = (this.#rechecks = mayRecheck ? Rechecks.of(this.#workload, watched) : undefined);
-    const hold = rechecks && new MissingDataHold(rechecks, environment, experiment.quietMs ?? QUIET_MS);
     this.faults = new NemesisDriver(experiment, {
       ...parts,
       environment,
@@ -195,13 +194,12 @@ export class Run {
       minOperations: () => this.minOperations,
       clients: this.#clients,
       nowMs,
-      missingData: parts.stopAtFirstViolation ? hold : undefined,
+      missingData: rechecks && new MissingDataHold(rechecks, environment, experiment.quietMs ?? QUIET_MS),
     });
     this.recorder.subscribe((event) => {
       // The runner has already waited longer for the stalled work than the rest of the run would, so it stops here.
-      if (noteOf(event)?.kind === 'stall') this.#stop();
-      // The rest of the run would only wait for the node that did not come up.
-      if (noteOf(event)?.kind === 'failed-version') this.#stop();
+      // After a failed change of version, the rest would only wait for the node that did not come up.
+      if (['stall', 'failed-version'].includes(noteOf(event)?.kind ?? '')) this.#stop();
     });
     this.#failures = [parts.failure ?? [], this.#clients.misuse, this.#liveCheck.failure].flat();
     const stop = (this.#interrupted = firstAbort([parts.signal, ...this.#failures], this.#over.signal));

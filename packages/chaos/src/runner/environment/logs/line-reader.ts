@@ -4,6 +4,8 @@ const CHUNK_BYTES = 256 * 1024;
 const LONGEST_LINE_BYTES = 1_048_576;
 /** The pieces of a longer line overlap, so that a short text is never lost between two of them. */
 const OVERLAP_BYTES = 4096;
+/** A file that was truncated and has grown again is recognized by this many of the bytes that were last read. */
+const COMPARED_BYTES = 256;
 const NEWLINE = 0x0a;
 
 export interface Line {
@@ -16,11 +18,12 @@ export interface Line {
 
 /** Reads the lines of a file that another process is still writing, and holds at most about a mebibyte of it. */
 export class LineReader {
-  /** Set once the file has become shorter. The reader then starts over, but the lines in between are lost. */
+  /** Set once the file has been truncated. The reader then starts over, but the lines in between are lost. */
   wasTruncated = false;
   readonly #onLine: (line: Line) => void;
   #position = 0;
   #rest: Buffer = Buffer.alloc(0);
+  #lastBytes: Buffer = Buffer.alloc(0);
   #isInLongLine = false;
 
   constructor(onLine: (line: Line) => void) {
@@ -33,13 +36,14 @@ export class LineReader {
     const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK | flags);
     try {
       const { size } = fstatSync(file);
-      if (size < this.#position) {
+      if (size < this.#position || !this.#lastBytes.equals(this.#bytesBeforePosition(file))) {
         this.end();
         [this.#position, this.wasTruncated] = [0, true];
       }
       const chunk = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - this.#position));
       if (chunk.length > 0)
         this.#split(chunk.subarray(0, readSync(file, chunk, { position: this.#position })));
+      this.#lastBytes = this.#bytesBeforePosition(file);
       return size - this.#position;
     } finally {
       closeSync(file);
@@ -52,6 +56,12 @@ export class LineReader {
     if (rest.length > 0)
       this.#onLine({ text: rest.toString(), offset: this.#position - rest.length, kind: 'open' });
     [this.#rest, this.#isInLongLine] = [Buffer.alloc(0), false];
+  }
+
+  #bytesBeforePosition(file: number): Buffer {
+    const bytes = Buffer.alloc(Math.min(COMPARED_BYTES, this.#position));
+    if (bytes.length === 0) return bytes;
+    return bytes.subarray(0, readSync(file, bytes, { position: this.#position - bytes.length }));
   }
 
   #split(chunk: Buffer): void {

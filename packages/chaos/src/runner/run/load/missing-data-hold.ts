@@ -39,7 +39,16 @@ export class MissingDataHold {
     // A node that is still starting may have the only copy.
     this.#isGivenUp = !(await awaitService({ run, environment: this.#environment }, run.recoveryMs));
     if (this.#isGivenUp) return;
+    await this.#rechecks.hold(this.#extraMs(run));
+  }
+
+  /** Reads all the data that can be read before the end, and waits for any write that is missing. */
+  sweep(run: LiveRun): Promise<void> {
+    return this.#rechecks.sweep(this.#extraMs(run));
+  }
+
+  #extraMs(run: LiveRun): number {
     const hasJobs = run.work !== undefined || run.view.application !== undefined;
-    await this.#rechecks.hold(this.#quietMs + (hasJobs ? BACKLOG_FACTOR * run.recoveryMs : 0));
+    return this.#quietMs + (hasJobs ? BACKLOG_FACTOR * run.recoveryMs : 0);
   }
 }

@@ -2,7 +2,7 @@
 // its cause. Between two faults, the clients therefore read such keys again. These _rechecks_ never decide a verdict,
 // since a read may be stale. The final reads prove a loss, and the rechecks only show when it became visible. In a run
 // that stops at the first violation, a write that stays missing also ends the faults, so that the final reads come at
-// once.
+// once. Before a rollback, every such key is read, because the final reads will meet only the first version.
 //
 // A read may repair what it looks for, as in a store with read repair. Every second key is therefore never rechecked.
 import { strict as assert } from 'node:assert';
@@ -66,6 +66,8 @@ export class Rechecks {
   readonly #used = new Set<string>();
   /** The keys that are yet to be read, each with the number of its attempts. */
   #due = new Map<string, number>();
+  /** The keys that a {@link sweep} has yet to read. */
+  #unswept = new Set<string>();
   /** By process: the keys that it is reading, each with the number of its earlier attempts. */
   readonly #reading = new Map<number, readonly (readonly [string, number])[]>();
   /** The processes that leave the next read to another process. */
@@ -116,6 +118,8 @@ export class Rechecks {
     if (!hasRecovered || faults.isInjecting || isResting || this.#reading.size >= READERS) return undefined;
     if (faults.ended > this.#endedFaults) this.#chooseKeys();
     this.#endedFaults = faults.ended;
+    if (this.#due.size === 0 && this.#reading.size === 0)
+      for (const key of this.#unswept) this.#due.set(key, 0);
     const keys = firstOf(this.#due, this.#reads.keysPerRead);
     for (const [key] of keys) this.#due.delete(key);
     return keys.length === 0 ? undefined : this.#begin(process, keys);
@@ -139,13 +143,33 @@ export class Rechecks {
   }
 
   /**
+   * Reads every key that is rechecked, and waits for each missing write as {@link hold} does. Sets {@link suspicion} if a
+   * write stays missing, or a key cannot be read.
+   */
+  async sweep(extraMs: number): Promise<void> {
+    const { recorder, view, nowMs, signal } = this.#parts;
+    const unread = (this.#unswept = new Set(this.#keys));
+    for (let before = Infinity; unread.size > 0 && unread.size < before;) {
+      before = unread.size;
+      await untilView(() => unread.size === 0, view.run?.recoveryMs ?? 0, signal, nowMs);
+    }
+    this.#unswept = new Set();
+    for (const key of this.#missing.keys())
+      if (this.suspicion === undefined && this.#missing.of(key).length > 0) await this.hold(extraMs, key);
+    if (signal.aborted) return;
+    if (unread.size > 0)
+      this.suspicion ??= `the faults ended early, because ${unread.size} keys could not be read`;
+    if (this.suspicion === undefined)
+      recorder.note({ kind: 'data-intact', description: 'no read of the kept keys lacked a write' });
+  }
+
+  /**
    * Makes all clients read a suspect key, and do nothing else, until none of its writes is missing. If a write is still
    * missing after `convergenceMs` plus `extraMs` without progress, this sets {@link suspicion}. The system must have
    * recovered, and no fault may be active.
    */
-  async hold(extraMs: number): Promise<void> {
+  async hold(extraMs: number, key: string | undefined = this.#missing.findSuspect()): Promise<void> {
     const { recorder, view, nowMs, signal } = this.#parts;
-    const key = this.#missing.findSuspect();
     if (key === undefined) return;
     assert(this.#held === undefined, 'the faults are held already');
     const begin = recorder.now();
@@ -192,6 +216,7 @@ export class Rechecks {
 
   #markRead(key: string): void {
     this.#used.delete(key);
+    this.#unswept.delete(key);
     this.#keys.delete(key);
     this.#keys.add(key);
   }

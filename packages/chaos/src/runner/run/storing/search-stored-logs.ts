@@ -20,8 +20,10 @@ export async function searchStoredLogs(
 ): Promise<void> {
   checkLogPatterns(patterns);
   const failures: FailedAssertion[] = [];
+  // The other logs are those of services that are not nodes, and that of a client program.
+  const services = (await folder.logNames()).filter((name) => name !== 'client');
   const source = {
-    nodes: () => [...nodes, ...laterNodes],
+    nodes: () => [...new Set([...nodes, ...laterNodes, ...services])],
     logFile: (node: string) => folder.logFile(node),
     timeOf: (node: string, offset: number) => timeOfOffset(folder.logFile(node), offset),
   };

@@ -14,6 +14,7 @@
 import { SeededRandom } from '@seaworthy/core/internal';
 
 import { pauseFor } from '../../../util/pause-for.ts';
+import { formatDuration } from '../../../util/temporal.ts';
 import type { Environment } from '../../environment/environment.ts';
 import type { VersionIndex } from '../../environment/system.ts';
 import { versionedNodes, versionsOf } from '../../environment/versions.ts';
@@ -26,6 +27,7 @@ import type { LiveRun, NemesisContext } from '../../nemesis/interface/nemesis.ts
 import { awaitHealth } from '../../nemesis/interface/nodes.ts';
 import { shuffle } from '../../nemesis/interface/shuffle.ts';
 import { playPlan } from '../../nemesis/playing/play-plan.ts';
+import type { MissingDataHold } from '../load/missing-data-hold.ts';
 import { awaitNodes } from '../monitoring/await-nodes.ts';
 import type { Experiment } from '../setup/experiment.ts';
 import { listFaultStages, withStages } from './stages.ts';
@@ -42,6 +44,7 @@ interface UpgradeParts {
   readonly recorder: Recorder;
   readonly callTimeoutMs: number;
   readonly nowMs: () => number;
+  readonly missingData: MissingDataHold | undefined;
 }
 
 /** The main phase of the run. `signal` is aborted only when the run is stopped, and not at its time limit. */
@@ -135,7 +138,6 @@ export class RollingUpgrade {
    */
   #next({ leader }: UpgradeContext): string | undefined {
     const { nodes, system } = this.#parts.environment;
-    if (this.#rollsBack && this.#pending().length === 0) this.#target = 0;
     const pending = this.#pending();
     if (this.#target === 0) return [...this.#upgraded].findLast((node) => pending.includes(node));
     const roleOf = (node: string | undefined): string | undefined =>
@@ -149,6 +151,7 @@ export class RollingUpgrade {
 
   async #step(context: UpgradeContext): Promise<boolean> {
     const { run, signal } = context;
+    if (this.#rollsBack && this.#target === 1 && this.#pending().length === 0) await this.#turnBack(run);
     const node = this.#isHalted || signal.aborted ? undefined : this.#next(context);
     if (node === undefined) return false;
     // As a careful operator would, the run stops no node while another is down. That also keeps a node which an earlier
@@ -160,6 +163,18 @@ export class RollingUpgrade {
     if (this.#isHalted) return false;
     await pauseFor(run.policy.keepsMajority === undefined ? SETTLE_MS : COPY_MS, signal);
     return !signal.aborted;
+  }
+
+  /**
+   * A rollback would bring back the data that the second version cannot read. So if data is missing, the run stays on
+   * that version, where the final reads can prove the loss.
+   */
+  async #turnBack(run: LiveRun): Promise<void> {
+    const { missingData } = this.#parts;
+    if (missingData !== undefined && !this.#isHalted)
+      await run.during('the second version to return the data', Infinity, missingData.sweep(run));
+    if (missingData?.endsFaults === true) this.#isHalted = true;
+    else this.#target = 0;
   }
 
   /** Resolves with whether the node came up, and the system recovered. */
@@ -184,7 +199,9 @@ export class RollingUpgrade {
           (one) => one.kind === 'exit' && one.node === node && one.time > at,
         );
         if (absence !== undefined && !isExcused) {
-          const description = `${node} did not come up on version ${name}: ${absence}`;
+          const hasWaited = (recorder.now() - at) / 1e6 >= run.recoveryMs;
+          const advice = `; if it needs longer than ${formatDuration(run.recoveryMs)}, raise \`startTimeoutMs\``;
+          const description = `${node} did not come up on version ${name}: ${absence}${hasWaited ? advice : ''}`;
           recorder.note({ kind: 'failed-version', node, description, at });
         }
         return absence;

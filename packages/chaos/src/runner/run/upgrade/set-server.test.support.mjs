@@ -4,21 +4,25 @@
 // The release `old` writes decimal numbers. The later releases write hexadecimal ones, with the prefix `0x`:
 // - `new` reads both formats.
 // - `misreading` takes every line for hexadecimal, which is correct for all that it has written itself.
+// - `forgetful` skips the lines of `old`, and leaves them in the file.
 // - `refusing` exits if it finds the files of `old`.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 
 const [release, host, port, primary] = process.argv.slice(2);
 const FILE = `${process.env.DATA ?? '.'}/elements`;
-const encode = (element) => (release === 'old' ? element : `0x${Number(element).toString(16)}`);
+/** Added to each stored number, since a single digit would mean the same in both formats. */
+const OFFSET = 10;
+const encode = (element) => (release === 'old' ? String(element) : `0x${element.toString(16)}`);
 const decode = (text) => (release === 'misreading' ? Number.parseInt(text, 16) : Number(text));
 
 if (release === 'refusing' && existsSync(FILE)) throw new Error('unknown format of the data');
 // The newline ends a line that a power loss has cut short.
 appendFileSync(FILE, '\n', { flush: true });
-const elements = [...readFileSync(FILE, 'utf8').matchAll(/^(\S+) (\w+);$/gm)].map(([, key, text]) => ({
+const LINE = release === 'forgetful' ? /^(\S+) (0x\w+);$/gm : /^(\S+) (\w+);$/gm;
+const elements = [...readFileSync(FILE, 'utf8').matchAll(LINE)].map(([, key, text]) => ({
   key,
-  element: decode(text),
+  element: decode(text) - OFFSET,
 }));
 console.log(`release ${release} found ${elements.length} elements`);
 
@@ -31,7 +35,7 @@ async function answer(path) {
   }
   const [, f, key, element] = path.split('/');
   if (f === 'read') return elements.filter((one) => one.key === key).map((one) => one.element);
-  appendFileSync(FILE, `${key} ${encode(element)};\n`, { flush: true });
+  appendFileSync(FILE, `${key} ${encode(Number(element) + OFFSET)};\n`, { flush: true });
   elements.push({ key, element: Number(element) });
   return null;
 }

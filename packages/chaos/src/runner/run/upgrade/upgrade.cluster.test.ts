@@ -32,6 +32,7 @@ describe.concurrent('a system with two versions', () => {
     });
     const { experiment, results, folder } = outcome;
     expect(results.reasons).toEqual([]);
+    expect(results.exposure?.notExercised.join()).not.toContain('keeps all data');
     const kinds = results.faults.windows.map(({ kind, nodes }) => `${kind} ${nodes.join()}`);
     expect(kinds.slice(0, 2)).toEqual(['upgrade n2', 'kill-all n1,n2']);
     expect(kinds.filter((kind) => !kind.startsWith('kill'))).toEqual([
@@ -54,14 +55,32 @@ describe.concurrent('a system with two versions', () => {
     const { results } = await run('misreading', 'misreading', {
       workload: workloads.set({ convergenceMs: 500 }),
     });
-    expect(results.verdict).toBe('invalid');
+    expect(results.verdict, results.reasons.join()).toBe('invalid');
     expect(results.reasons.join()).toContain('after: n1 upgraded to misreading');
+  });
+
+  it('is not rolled back if the second version lacks data, which the first would return again', async () => {
+    const outcome = await run('forgetful', 'forgetful', {
+      workload: workloads.set({ convergenceMs: 500 }),
+      rollback: true,
+    });
+    expect(outcome.results.verdict).toBe('invalid');
+    expect(releasesIn(outcome, 'n1')).toEqual(['old', 'forgetful']);
   });
 
   it('is invalid if a node does not come up, even if the test waives crashes', async () => {
     const { results } = await run('refusing', 'refusing', { waive: ['crashes', 'liveness'] });
     expect(results.verdict).toBe('invalid');
     expect(results.reasons[0]).toMatch(/^upgrade: n1 did not come up on version refusing: .*exit code 1/);
+  });
+
+  it('says how to give a slow migration more time', async () => {
+    const hanging = { name: 'slow', command: () => [process.execPath, '-e', 'setInterval(() => {}, 1000)'] };
+    const system = { ...upgradeTo('new').system, versions: [release('old'), hanging] as const };
+    const { results } = await run('slow', 'new', { system, startTimeoutMs: 8000 });
+    expect(results.reasons[0]).toMatch(
+      /did not come up on version slow.* longer than 8\.0 s, raise `startTimeoutMs`/,
+    );
   });
 
   it('is inconclusive without a fault while the versions are mixed', async () => {
@@ -80,6 +99,7 @@ describe('a run is refused', () => {
     [{ name: 'new', image: 'server:2' }, /the version new of set-server needs its own `command`/],
     [{ name: 'new' }, /has no command/],
     [{ ...old, name: 'new' }, /differ in their command or their image/],
+    [{ ...release('old'), name: 'new' }, /both versions give n1 the same command/],
     [release('old'), /two different names/],
   ])('for the second version %o', async (second, message) => {
     const start = async () => await run('refused', 'new', { system: { ...system, versions: [old, second] } });

@@ -5,6 +5,7 @@ import type { AssertionCoverage } from '../../history/run-notes.ts';
 import { startOfInjection } from '../../history/start-of-injection.ts';
 import type { FaultWindow } from '../../view/fault-windows.ts';
 import type { RunView } from '../../view/run-view.ts';
+import { versionsAt } from '../../view/versions.ts';
 import { locateMoment, type Location } from '../locate-violations.ts';
 import { withStrikes } from './crashes.ts';
 
@@ -13,9 +14,11 @@ const LISTED = 20;
 
 /** Undefined if the system has no assertions. */
 export function judgeAssertions(view: RunView): CheckerResult | undefined {
-  const violations = findFailures(view).map(({ description, assertion, time }): CheckerViolation => {
+  const violations = findFailures(view).map(({ node, description, assertion, time }): CheckerViolation => {
     const calm = faultsAt(view, time).length === 0 ? ', with no fault in force' : '';
-    const sentence = `${description}, ${formatDuration(time / 1e6)} into the run${calm}.`;
+    const version = versionsAt(view, time).find((one) => one.node === node);
+    const on = version === undefined ? '' : `, on version ${version.name}`;
+    const sentence = `${description}${on}, ${formatDuration(time / 1e6)} into the run${calm}.`;
     return { sentence, name: assertion, period: { from: time, to: time } };
   });
   if (violations.length > 0) return { verdict: 'invalid', violations };

@@ -19,7 +19,7 @@ function viewOf(course: string): RunView {
       id: `f${at}`,
       kind: word,
       effects,
-      nodes: [],
+      nodes: word === 'kill-n2' ? ['n2'] : ['n1'],
       description: word,
       status: 'installed',
     };
@@ -58,8 +58,15 @@ describe('the rule upgrade', () => {
     expect(judgeUpgrade(viewOf('00 10'), runOf('one way', 'exposure'))?.verdict).toBe('unknown');
   });
 
-  it('lists a direction without faults as untested', () => {
+  it('lists it as untested if the faults hit only nodes of the first version', () => {
+    expect(describeUntestedVersions(viewOf('00 10 kill-n2 11'), runOf('one way'))).toEqual([
+      'faults on a node that ran the second version',
+    ]);
+  });
+
+  it('lists a direction without faults, and data that was not read before the rollback, as untested', () => {
     expect(describeUntestedVersions(viewOf('00 10 kill 11 10 00'), runOf('and back'))).toEqual([
+      expect.stringContaining('whether the second version keeps all data'),
       'faults during the rollback',
     ]);
   });

@@ -5,6 +5,9 @@ import type { RunStart } from '../../history/run-notes.ts';
 import type { RunView } from '../../view/run-view.ts';
 import { findUpgradeEnd, isVersionChange, listMixedFaults, versionsAt } from '../../view/versions.ts';
 
+const UNREAD_DATA =
+  'whether the second version keeps all data, because the final reads came after the rollback; also run the test without `rollback`';
+
 /** Undefined if the system names no versions. */
 export function judgeUpgrade(view: RunView, run: RunStart): CheckerResult | undefined {
   if (run.upgrade === undefined) return undefined;
@@ -45,9 +48,17 @@ function findUnexposed(view: RunView, run: RunStart): string | undefined {
 export function describeUntestedVersions(view: RunView, run: RunStart): string[] {
   const upgradedAt = findUpgradeEnd(view);
   if (upgradedAt === undefined) return [];
-  if (versionsAt(view).length === 1) return ['mixed versions, because only one node has versions'];
-  const times = listMixedFaults(view).map(({ from }) => from);
+  const isUnread = run.upgrade === 'and back' && !view.notes.some(({ kind }) => kind === 'data-intact');
+  const data = isUnread ? [UNREAD_DATA] : [];
+  if (versionsAt(view).length === 1) return [...data, 'mixed versions, because only one node has versions'];
+  const mixed = listMixedFaults(view);
+  const times = mixed.map(({ from }) => from);
+  const hitsSecond = mixed.some(({ from, nodes }) =>
+    versionsAt(view, from).some(({ node, index }) => index === 1 && nodes.includes(node)),
+  );
   return [
+    ...data,
+    ...(hitsSecond ? [] : ['faults on a node that ran the second version']),
     ...(times.some((time) => time < upgradedAt) ? [] : ['faults during the upgrade']),
     ...(run.upgrade !== 'and back' || times.some((time) => time > upgradedAt)
       ? []

@@ -83,7 +83,13 @@ import { findFailure } from './startup/await-start.ts';
 import { expectLocalEngine } from './startup/check-engine-access.ts';
 import { describeLateExits } from './startup/one-shot-services.ts';
 import { diskHostOf } from './storage/disk-host.ts';
-import { copyVolumes, findSharedVolume, moveToDisk, ownVolumes } from './storage/own-volumes.ts';
+import {
+  caveatOfNoVolume,
+  copyVolumes,
+  findSharedVolume,
+  moveToDisk,
+  ownVolumes,
+} from './storage/own-volumes.ts';
 import { mountSdkOutput } from './storage/sdk-mounts.ts';
 
 const ENGINE_MS = 30_000;
@@ -172,6 +178,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
   protected readonly clocks: NodeClocks = noClocks(NO_CLOCKS);
   /** Keyed by text, so that each caveat is reported once. */
   readonly #caveats = new Map<string, Caveat>();
+  otherServices: readonly string[] = [];
   #reportLastExits = (): Promise<void> => Promise.resolve();
   #nodes: readonly ComposeNode[] = [];
   /** The containers that were running when the start had completed. */
@@ -271,7 +278,9 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
     const former = this.node(id);
     await former.close();
     await saveLogs(former.container.name, this.logFile(id), { now: this.#logClock });
-    await this.#project.recreate(id, index);
+    await this.#project.recreate(id, former.container.name, index);
+    const caveat = caveatOfNoVolume(this.#project.replicaOf(id).service);
+    if (this.#volumes.get(id)?.length === 0) this.#caveats.set(caveat.text, caveat);
     const [containers, holders] = await Promise.all([this.#project.containers(), this.#project.holders()]);
     const node = await this.#createNode(id, containers, holders);
     this.#nodes = this.#nodes.map((one) => (one === former ? node : one));
@@ -456,6 +465,7 @@ class ComposeEnvironment extends BaseEnvironment<ComposeNode> implements Environ
       // The kill fails for containers that have already exited, which is harmless.
       if (containers.length > 0)
         await docker(['kill', ...containers.map(({ id }) => id)]).catch(() => undefined);
+      this.otherServices = containers.map(({ service }) => service).filter((id) => !this.#ports.has(id));
       const logs = Promise.allSettled(
         containers.map(({ id, service }) => saveLogs(id, this.logFile(service), { now: this.#logClock })),
       );

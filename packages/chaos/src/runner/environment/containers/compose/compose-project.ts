@@ -8,6 +8,7 @@ import type { Caveat, EnvironmentOptions } from '../../environment.ts';
 import { removeAtExit } from '../../process/cleanup/remove-at-exit.ts';
 import { temporaryFolder, type TemporaryFolder } from '../../process/cleanup/temporary-folder.ts';
 import type { SystemUnderTest, VersionIndex } from '../../system.ts';
+import { anonymousVolumesOf, removeVolumes } from '../docker/anonymous-volumes.ts';
 import { docker, lines } from '../docker/docker-cli.ts';
 import { labelsOf, projectName, removeLeftovers, removeRun } from '../docker/labels.ts';
 import { loggingFor } from '../docker/logging.ts';
@@ -91,6 +92,8 @@ export class ComposeProject {
    * `.env`.
    */
   #scratch: TemporaryFolder | undefined;
+  /** The anonymous volumes of replaced containers. Their successors mount them by name, and so do not remove them. */
+  readonly #inherited: string[] = [];
   readonly #removalRounds: number;
   readonly #cancelRemovals: (() => void)[] = [];
 
@@ -264,10 +267,11 @@ export class ComposeProject {
    * Replaces the stopped container of a service by one with the image of a version, and does not start it. As in the
    * user's own upgrade, Compose keeps the volumes and nothing else.
    */
-  async recreate(id: string, index: VersionIndex): Promise<void> {
+  async recreate(id: string, former: string, index: VersionIndex): Promise<void> {
     const image = this.#images.versions.get(this.replicaOf(id).service)?.[index];
     if (image === undefined) throw new RangeError(`expected a service that has versions, found ${id}`);
     this.model.services[id] = { ...this.model.services[id], image };
+    this.#inherited.push(...(await anonymousVolumesOf(former)));
     const model = joinHolders(this.model, await this.holders(), this.#options.isPodman);
     await this.#compose(this.#name, model, [
       'up',
@@ -357,6 +361,7 @@ export class ComposeProject {
     for (let round = 1; round < this.#removalRounds; round++)
       await removeRun(this.#options.runId).catch(() => undefined);
     await removeRun(this.#options.runId);
+    await removeVolumes(this.#inherited.splice(0));
     await this.#scratch?.remove();
     for (const cancel of this.#cancelRemovals) cancel();
   }

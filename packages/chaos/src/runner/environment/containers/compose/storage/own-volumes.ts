@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import type { NodeDisks } from '../../../controls/disk/node-disks.ts';
+import type { Caveat } from '../../../environment.ts';
 import { volumeOptions } from '../../docker/container-disks.ts';
 import { docker } from '../../docker/docker-cli.ts';
 import { labelsOf } from '../../docker/labels.ts';
@@ -33,6 +34,12 @@ export function ownVolumes(project: ComposeProject, node: string, nodes: readonl
     (target) => !covered.some((each) => join(each.replace(/:.*/, ''), '/') === join(target, '/')),
   );
   return [...mountsOf(node).filter(isOwn), ...implicit.map((target) => ({ type: 'volume', target }))];
+}
+
+/** A change of version replaces the container, as `docker compose up` does. */
+export function caveatOfNoVolume(service: string): Caveat {
+  const text = `the service ${service} has no volume of its own, so a change of version discards the files in its container; if it stores data there, give it a volume, as in \`volumes: [/data]\``;
+  return { text, doubts: 'nothing' };
 }
 
 /** The folder for one of a node's volumes is named after its path in the container. */
