@@ -40,10 +40,7 @@ function position16(bytes: Buffer, at: number): readonly [bigint, bigint] {
 describe('format 1', () => {
   it('writes the identity file that the manual shows', async () => {
     const text = bytesOf(await written(), 'identity').toString();
-    const document = await readFile(
-      new URL('../../../docs/internals/formats.md', import.meta.url),
-      'utf8',
-    );
+    const document = await readFile(new URL('../../../docs/internals/formats.md', import.meta.url), 'utf8');
     expect(document).toContain(text);
     const body = 'seaworthy storage format 1\n{"clusterId":"harbour","nodeId":"n1"}\n';
     expect(text).toBe(`${body}crc32 ${crc32(body).toString(16).padStart(8, '0')}\n`);

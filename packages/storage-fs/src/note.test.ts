@@ -44,9 +44,9 @@ describe('the note', () => {
     const checksum = crc32(body).toString(16).padStart(8, '0');
     const text = Buffer.from((await withNote('{"any":"bytes"}')).contents(NOTE)).toString();
     expect(text).toBe(`${body}\ncrc32 ${checksum}\n`);
-    expect(
-      await readFile(new URL('../../../docs/internals/formats.md', import.meta.url), 'utf8'),
-    ).toContain(text);
+    expect(await readFile(new URL('../../../docs/internals/formats.md', import.meta.url), 'utf8')).toContain(
+      text,
+    );
   });
 
   it('can be empty, and can hold any bytes up to 64 KiB, but no more', async () => {

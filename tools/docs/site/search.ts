@@ -14,8 +14,6 @@ export const SEARCH = {
     tokenize: (query: string): string[] => query.match(/--[a-z][\w-]*|[\p{L}\p{N}]+/gu) ?? [],
     fuzzy: (term: string): number | false => !term.startsWith('--') && 0.2,
     boostDocument: (page: string, term: string): number =>
-      term.startsWith('--') && /\/reference\/(?:chaos|checker|cli|configuration|server-cli)\.html/.test(page)
-        ? 5
-        : 1,
+      term.startsWith('--') && /\/reference\/(?:chaos|checker|cli|configuration)\.html/.test(page) ? 5 : 1,
   },
 };

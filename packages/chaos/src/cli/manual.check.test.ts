@@ -16,7 +16,9 @@ describe('the manual', () => {
   });
 
   it('says what each exit code means', () => {
-    const rows = ManualPage.read('concepts/how-a-run-works.md#verdicts-of-a-chaos-run').section('Exit codes').rows();
+    const rows = ManualPage.read('concepts/how-a-run-works.md#verdicts-of-a-chaos-run')
+      .section('Exit codes')
+      .rows();
     const meanings: Record<keyof typeof EXIT, RegExp> = {
       valid: /^valid:/,
       invalid: /^invalid:/,
