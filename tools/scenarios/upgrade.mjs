@@ -39,8 +39,13 @@ function accessFlags(directory) {
 }
 
 function systemOf(from, more) {
-  const commandOf = (checkout) => (node) => [
-    ...[process.execPath, resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js')],
+  // The titles also make the two commands differ when `from` is this checkout, as in the test of this program.
+  const commandOf = (checkout, title) => (node) => [
+    ...[
+      process.execPath,
+      `--title=${title}`,
+      resolve(checkout, 'packages/kv-server/bin/seaworthy-server.js'),
+    ],
     ...['--node-id', node.id, '--data-dir', node.dataDir, '--cluster-id', 'upgrade', ...more],
     ...['--listen-clients', addressOf(node, 'client'), '--listen-peers', addressOf(node, 'peer')],
     ...['--cluster', node.nodes.map((peer) => `${peer.id}=${addressOf(peer, 'peer')}`).join(',')],
@@ -49,8 +54,8 @@ function systemOf(from, more) {
     name: 'seaworthy-server',
     ports: { client: 7400, peer: 7500 },
     versions: [
-      { name: 'the older release', command: commandOf(from) },
-      { name: 'this checkout', command: commandOf(HERE) },
+      { name: 'the older release', command: commandOf(from, 'seaworthy-older') },
+      { name: 'this checkout', command: commandOf(HERE, 'seaworthy-newer') },
     ],
     async status(node, signal) {
       const { role, term } = await (await get(node, '/v1/status', signal)).json();
