@@ -111,7 +111,7 @@ describe('a node that exits by design when it starts with a wrong clock', () => 
   it('makes a default run invalid, and the summary has the line to add', async () => {
     const { results } = await run({ setUp });
     expect(results.verdict).toBe('invalid');
-    expect(results.remarks.join()).toContain("nemesis({ except: ['sequence-clock-restarts'] })");
+    expect(results.remarks?.join()).toContain("nemesis({ except: ['sequence-clock-restarts'] })");
   });
 
   it('passes with that line', async () => {

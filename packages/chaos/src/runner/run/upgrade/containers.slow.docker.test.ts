@@ -113,7 +113,9 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
       const outcome = await run({ ...composeTest({ name: 'new' }), nemesis, timeLimit: 20 });
       const { reasons, versions = [] } = outcome.results;
       expect(reasons).toEqual([]);
-      const bare = outcome.results.remarks.join().match(/service \w+ has no volume of its own, so a change/g);
+      const bare = outcome.results.remarks
+        ?.join()
+        .match(/service \w+ has no volume of its own, so a change/g);
       expect(bare).toEqual([expect.stringContaining('app')]);
       const upgraded = versions.filter(({ version: name }) => name === 'new').map(({ node }) => node);
       expect([upgraded.length, upgraded[0]]).toEqual([3, 'db']);
