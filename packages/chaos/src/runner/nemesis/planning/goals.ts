@@ -146,7 +146,7 @@ function lengthyGoals(nodes: readonly string[]): Goal[] {
   const sequence = { ...goal, hasOwnSequence: true };
   const longLag = { leastWrites: LONG_LAG_WRITES, isThorough: true };
   const ofMajority: Goal[] = [
-    { ...sequence, effect: 'wakes-stale-leader', what: 'pause of an isolated leader' },
+    { ...sequence, effect: 'wakes-stale-leader', what: 'pause of an isolated node' },
     { ...sequence, effect: 'causes-lag', what: 'crash after a long lag', ...longLag },
     { ...sequence, effect: 'leaves-bare-majority', what: 'election by a bare majority' },
     { ...sequence, effect: 'slows-elections', what: 'slow election' },

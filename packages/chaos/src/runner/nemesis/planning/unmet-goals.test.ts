@@ -23,7 +23,7 @@ it('describeUnmet does not report goals that cannot apply to a single node with 
 it('describeUnmet names the nodes that a class of fault missed, and the classes that were not tried', () => {
   expect(untested(['stops', 'n2', 10], ['pauses', 'n1', 15], ['stops', 'n1', 30])).toEqual([
     'the run did not test a kill on the leader, all nodes at once, n3 or a majority',
-    'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault, pause of an isolated leader, election by a bare majority, slow election, restart with a wrong clock',
+    'not tried: isolation, power loss, rolling restart, clock fault, quick sequence, graceful stop, change of members, slow or lossy link, disk fault, pause of an isolated node, election by a bare majority, slow election, restart with a wrong clock',
   ]);
 });
 
