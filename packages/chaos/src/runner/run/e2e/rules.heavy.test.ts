@@ -335,7 +335,7 @@ describe('the rule exposure', () => {
         'Exercised:  faults on 1 node; final reads on 2 nodes\nUntested:   no failover was seen',
         'no fault was injected on n2, n3',
         'the run did not test a kill on all nodes at once, n2, n3 or a majority',
-        'not tried: isolation, power loss, pause, rolling restart, clock fault, quick sequence, graceful stop, slow or lossy link, disk fault',
+        'not tried: isolation, power loss, pause, rolling restart, clock fault, quick sequence, graceful stop, slow or lossy link, disk fault, pause of an isolated node, election by a bare majority, slow election, restart with a wrong clock',
         'no client got through to n3',
         'no final read succeeded on n3',
       ].join('\n            '),
