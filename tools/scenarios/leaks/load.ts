@@ -43,7 +43,7 @@ async function run({ rounds: most = Infinity, ms = Infinity }: LoadOrder): Promi
   let firstFailure: string | null = null;
   const count = (error: unknown): void => {
     failures++;
-    firstFailure ??= String(error);
+    firstFailure ??= String(error instanceof Error ? (error.cause ?? error) : error);
   };
   await Promise.all(
     lanes.map(async ({ target, workers }) => {

@@ -13,6 +13,10 @@
 // Before each measurement, the test compacts the history, ends the logins, evicts the cached watch pages and collects
 // the garbage. `verdict.ts` has the limits.
 //
+// A server's heap also grows once, by nearly as much as is allowed: V8 compiles code that seldom runs, and the buffers of
+// recent messages and events fill with time. So if a heap has grown too much, the same load is repeated, and judged by
+// the same limit. A leak continues at its rate.
+//
 //   flag                     meaning
 //   `--rounds N`             the rounds through each API before the first measurement
 //   `--minutes M`            sets N to the number of rounds that fit into a tenth of this time
@@ -76,18 +80,28 @@ await inDirectory(undefined, async (directory) => {
     const rounds = await runLoad(client, firstPart);
     const first = await measure(cluster, processes);
     await writeSnapshots(processes, 'before');
-    await runLoad(client, { rounds: 9 * rounds });
-    const second = await measure(cluster, processes);
-    const results = await Promise.all(
-      processes.map((each, at) =>
-        settle(each, {
-          name: each.name,
-          before: first[at]?.usage as Usage,
-          after: second[at]?.usage as Usage,
-          cachedBytes: second[at]?.cachedBytes as number,
-        }),
-      ),
-    );
+    const loadAndCompare = async (before: readonly Usage[]): Promise<Measured[]> => {
+      await runLoad(client, { rounds: 9 * rounds });
+      const found = await measure(cluster, processes);
+      return await Promise.all(
+        processes.map((each, at) =>
+          settle(each, {
+            name: each.name,
+            before: before[at] as Usage,
+            after: found[at]?.usage as Usage,
+            cachedBytes: found[at]?.cachedBytes as number,
+          }),
+        ),
+      );
+    };
+    let results = await loadAndCompare(first.map(({ usage }) => usage));
+    const failing = results.filter((one) => leaksOf(one).length > 0);
+    if (failing.length > 0 && failing.every(hasOnlyGrownItsHeap)) {
+      console.log(
+        [...results.map(lineOf), 'Repeating the load, to see whether the growth continues.'].join('\n'),
+      );
+      results = await loadAndCompare(results.map(({ after }) => after));
+    }
     await writeSnapshots(processes, 'after');
     const leaks = results.flatMap(leaksOf);
     console.log([...results.map(lineOf), ...leaks.map((leak) => `LEAK in ${leak}`)].join('\n'));
@@ -134,6 +148,11 @@ async function settle(probed: ProbedProcess, measured: Measured): Promise<Measur
   while (leaksOf({ ...latest, cachedBytes: 0 }).length > 0 && performance.now() < endsAt)
     latest = { ...latest, after: await probed.usage() };
   return latest;
+}
+
+function hasOnlyGrownItsHeap(measured: Measured): boolean {
+  const { before, after } = measured;
+  return leaksOf({ ...measured, after: { ...after, heap: before.heap } }).length === 0;
 }
 
 function bytesOf({ heap, buffers }: Usage): number {

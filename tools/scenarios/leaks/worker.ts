@@ -23,9 +23,6 @@ const BURST: Readonly<Record<Api, number>> = { native: 60, http: 2, grpc: 12, ga
 /** Longer than any pause of a busy machine. */
 const TTL_MS = 30_000;
 
-/** Errors can be ignored, because the load waits for the changes, and so notices a watch that has failed. */
-const onError = (): void => undefined;
-
 /** A client that stays connected, with a watch that stays open, and runs rounds of the mixed load through one API. */
 export class Worker {
   readonly #api: Api;
@@ -33,6 +30,8 @@ export class Worker {
   readonly #name: string;
   readonly #changes = new EventEmitter();
   #client: Client | null = null;
+  /** Aborted when the watch that stays open has failed, so that no round waits for its changes. */
+  #watch = new AbortController();
   #rounds = 0;
 
   constructor(api: Api, target: Target, number: number) {
@@ -55,7 +54,12 @@ export class Worker {
   async #round(): Promise<void> {
     const [name, round] = [this.#name, this.#rounds++];
     const client = this.#client ?? (await this.#connect());
-    await Promise.all([once(this.#changes, 'change'), client.put(`watched-${name}`, String(round))]);
+    const { signal } = this.#watch;
+    signal.throwIfAborted();
+    await Promise.all([
+      once(this.#changes, 'change', { signal }),
+      client.put(`watched-${name}`, String(round)),
+    ]);
     await client.put(`data-${name}-${round % 2}`, 'x'.repeat(VALUE_BYTES[round % VALUE_BYTES.length] ?? 0));
     const keys = Array.from({ length: BURST[this.#api] }, (_, number) => `burst-${number}`);
     await Promise.all(keys.map((key) => client.put(key, name)));
@@ -77,7 +81,11 @@ export class Worker {
 
   async #connect(): Promise<Client> {
     const client = (this.#client = await CONNECT[this.#api](this.#target, ROOT));
-    await client.watch(`watched-${this.#name}`, { onValue: () => this.#changes.emit('change'), onError });
+    const watch = (this.#watch = new AbortController());
+    await client.watch(`watched-${this.#name}`, {
+      onValue: () => this.#changes.emit('change'),
+      onError: (error) => watch.abort(error),
+    });
     return client;
   }
 
@@ -94,10 +102,11 @@ export class Worker {
 }
 
 async function watchOneChange(client: Client, key: string): Promise<Unwatch> {
-  let onChange = (): void => undefined;
-  const changed = new Promise<void>((resolve) => (onChange = resolve));
-  const unwatch = await client.watch(key, { onValue: onChange, onError });
+  const changed = Promise.withResolvers<unknown>();
+  // The watch may also fail before or after the wait below, for example when its client is closed.
+  changed.promise.catch(() => undefined);
+  const unwatch = await client.watch(key, { onValue: changed.resolve, onError: changed.reject });
   await client.put(key, key);
-  await changed;
+  await changed.promise;
   return unwatch;
 }
