@@ -146,6 +146,8 @@ export interface NodeExit {
 export interface Shutdown {
   /** Whether the node had to be killed because it was still running at the end of its grace period. */
   readonly wasKilled: boolean;
+  /** @internal Set if the node crashed instead of stopping. */
+  readonly crash?: NodeExit;
 }
 
 /** @internal The first address of a node before and after a change. */

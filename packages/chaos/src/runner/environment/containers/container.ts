@@ -87,11 +87,13 @@ export class Container {
    * apply its restart policy.
    */
   async stop(graceMs: number, signal?: AbortSignal): Promise<Shutdown> {
-    const seconds = Math.ceil(graceMs / 1000);
+    const [seconds, beginMs] = [Math.ceil(graceMs / 1000), Date.now()];
     await docker(['stop', '-t', String(seconds), this.name], { timeoutMs: graceMs + KILL_MS, signal }).catch(
       () => this.kill(),
     );
-    return { wasKilled: (await this.state()).exitCode === KILLED };
+    const state = await this.state();
+    const crash = await this.exits.crashOfStop(state, beginMs);
+    return { wasKilled: state.exitCode === KILLED, ...(crash && { crash }) };
   }
 
   /**

@@ -11,6 +11,7 @@ import { removeAtExit } from './cleanup/remove-at-exit.ts';
 import type { NodeExit, ProcessCount, Shutdown } from '../environment.ts';
 import { LOCAL_SHELL, type Shell } from '../shell.ts';
 import type { NodeCommand } from '../system.ts';
+import { crashInShutdown, isFatal } from './exits/fatal-exit.ts';
 import { LogTail } from './exits/log-tail.ts';
 import { newMarker, openMarkerFile, withMarker, type Launch } from './marker.ts';
 import { HAS_PROC, isStopped, readProcessTable } from './process-table.ts';
@@ -187,6 +188,7 @@ export class NodeProcess {
   ): Promise<Shutdown> {
     const started = this.#started;
     if (started === undefined) return { wasKilled: false };
+    const hasRun = this.commandRuns;
     let wasKilled = true;
     // Windows has no such signals, and finds descendants only while the command runs.
     if (process.platform !== 'win32') {
@@ -195,7 +197,10 @@ export class NodeProcess {
       wasKilled = !(await started.tree.ended(stopGraceMs, signal));
     }
     await this.#kill(started);
-    return { wasKilled };
+    const { exitCode, signalCode } = started.child.process;
+    const exit = signalCode === null ? { exitCode: exitCode ?? 0 } : { signal: signalCode };
+    if (!hasRun || !isFatal(exit)) return { wasKilled };
+    return { wasKilled, crash: crashInShutdown({ ...exit, node: this.#id, log: this.logTail.take() }) };
   }
 
   /**

@@ -39,7 +39,15 @@ export class CrashMonitor {
     this.#expected = new ExpectedExits(() => recorder.now());
     const record = (exit: NodeExit): void => this.#record(exit);
     const wrapper = EnvironmentWrapper.of(environment);
-    wrapper.intercept({ ...this.#expected.interceptors, 'environment.stop': (call) => this.#stop(call) });
+    wrapper.intercept({
+      ...this.#expected.interceptors,
+      'environment.stop': (call) => this.#stop(call),
+      'environment.shutDown': async (call) => {
+        const shutdown = await call();
+        if (shutdown.crash !== undefined) record(shutdown.crash);
+        return shutdown;
+      },
+    });
     if (environment.watchExits !== undefined) environment.watchExits(record);
     else if ((environment.pool ?? environment).fate !== undefined)
       wrapper.intercept(new ExitPoller(environment, record).interceptors);

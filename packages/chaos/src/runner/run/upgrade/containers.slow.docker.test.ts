@@ -14,7 +14,7 @@ import type { TestDefinition } from '../../test-file/test-definition.ts';
 import type { RunOutcome } from '../run-experiment.ts';
 import { client, releasesIn, SERVER } from './set-test.test.support.ts';
 
-const RELEASES = ['old', 'new', 'refusing'];
+const RELEASES = ['old', 'new', 'refusing', 'aborting'];
 
 describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_TEST_DOCKER=1)', () => {
   const repository = `seaworthy-versions-${randomBytes(4).toString('hex')}`;
@@ -71,6 +71,12 @@ describe.runIf(process.env['SEAWORTHY_TEST_DOCKER'] === '1')('images (SEAWORTHY_
       });
       expect(outcome.results.reasons).toEqual([]);
       expect(releasesIn(outcome, 'n1').join()).toMatch(/^old,new(,new)+,old$/);
+    });
+
+    it('make the run invalid if a node aborts instead of stopping', async () => {
+      const changes = { env: 'docker', nodes: 1, nemesis: [], timeLimit: 1, rollback: true } as const;
+      const { results } = await run({ ...changes, system: systemOf('aborting') });
+      expect(results.reasons[0]).toMatch(/^crashes: n1 exited with code 13\d while it shut down/);
     });
 
     it('must exist before the run', async () => {

@@ -5,6 +5,7 @@
 // - `new` reads both formats.
 // - `misreading` takes every line for hexadecimal, which is correct for all that it has written itself.
 // - `forgetful` skips the lines of `old`, and leaves them in the file.
+// - `aborting` aborts when it is asked to stop.
 // - `refusing` exits if it finds the files of `old`.
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -46,4 +47,4 @@ createServer((request, response) =>
     () => response.writeHead(503).end(),
   ),
 ).listen(Number(port), host);
-process.on('SIGTERM', () => process.exit(0));
+process.on('SIGTERM', () => (release === 'aborting' ? process.abort() : process.exit(0)));

@@ -74,6 +74,11 @@ describe.concurrent('a system with two versions', () => {
     expect(results.reasons[0]).toMatch(/^upgrade: n1 did not come up on version refusing: .*exit code 1/);
   });
 
+  it('is invalid if a node aborts instead of stopping', async () => {
+    const { results } = await run('aborting', 'aborting', { rollback: true });
+    expect(results.reasons[0]).toMatch(/^crashes: n1 was ended by SIGABRT while it shut down/);
+  });
+
   it('says how to give a slow migration more time', async () => {
     const hanging = { name: 'slow', command: () => [process.execPath, '-e', 'setInterval(() => {}, 1000)'] };
     const system = { ...upgradeTo('new').system, versions: [release('old'), hanging] as const };

@@ -1,7 +1,9 @@
 import { containerState, isStopped, type ContainerState } from '../../containers/container-state.ts';
 import { dockerQuietly, isPodman, lines } from '../../containers/docker/docker-cli.ts';
 import { readLogs } from '../../containers/docker/save-logs.ts';
+import type { NodeExit } from '../../environment.ts';
 import { describeExit, type ExitReporter } from './exit-reporter.ts';
+import { crashInShutdown, isFatal } from './fatal-exit.ts';
 import { lastLines, SEARCHED_LINES } from './log-tail.ts';
 
 /** Podman stops reading its past events when the time of `--until` has come. */
@@ -66,6 +68,15 @@ export class ContainerExits {
     const sinceMs = this.#quotedMs <= epochMs ? this.#quotedMs : this.#begunMs;
     this.#quotedMs = Math.max(this.#quotedMs, epochMs);
     return await readContainerLog(this.#container, sinceMs, epochMs);
+  }
+
+  /** The crash with which a container has answered a stop that began at `sinceMs`, if any. */
+  async crashOfStop(
+    { exitCode, finishedAt }: ContainerState,
+    sinceMs: number,
+  ): Promise<NodeExit | undefined> {
+    if (!isFatal({ exitCode }) || Date.parse(finishedAt) < sinceMs) return undefined;
+    return crashInShutdown({ node: this.#node, exitCode, log: await this.takeLog() });
   }
 
   /** Reports the exits since the last call. `wasKilled`: the runner has just ended the container. */
