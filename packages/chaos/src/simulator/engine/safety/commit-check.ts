@@ -7,13 +7,17 @@ import { assertSafety, staysLeader, type ObservedNode, type ObservedNodes } from
 
 /** Checks commits: a quorum has each committed entry durably, all nodes agree on it, and it is never lost. */
 export class CommitCheck {
-  /** By index, the term of each entry that any node has committed. */
-  readonly #terms: number[] = [0];
+  /**
+   * By index, the term of each entry that any node has committed. This is no array, because the indices of a restored
+   * cluster exceed the largest length of one.
+   */
+  readonly #terms = new Map([[0, 0]]);
+  #highest = 0;
   /**
    * For each index, the current term of the first node that was seen to commit the entry. The entry was committed in
    * that term or earlier.
    */
-  readonly #committedIn: number[] = [0];
+  readonly #committedIn = new Map([[0, 0]]);
   /** For each node, the highest committed index that was seen to be durable on it. */
   readonly #held = new Map<string, number>();
   /** The states that nodes had before their disks lost data. Acknowledgements from that time may still be in flight. */
@@ -29,7 +33,7 @@ export class CommitCheck {
 
   /** The highest index that any node has committed. */
   get highest(): number {
-    return this.#terms.length - 1;
+    return this.#highest;
   }
 
   check(node: Observation, last: ObservedNode | null, log: ObservedLog, seen: ObservedNodes): void {
@@ -75,15 +79,16 @@ export class CommitCheck {
     const before = this.highest;
     for (let index = from; index <= node.commit; index++) {
       const term = Number(node.termAt(index));
-      const known = this.#terms[index];
+      const known = this.#terms.get(index);
       assertSafety(
         known === undefined || known === term,
         'state-machine-safety',
         () => `${node.id} commits ${term}/${index} where ${known ?? ''}/${index} was committed`,
       );
       if (known !== undefined) continue;
-      this.#terms[index] = term;
-      this.#committedIn[index] = node.term;
+      this.#terms.set(index, term);
+      this.#committedIn.set(index, node.term);
+      this.#highest = Math.max(this.#highest, index);
       this.#onCommitted(index, term, node.id);
     }
     if (this.highest > before) this.#laterLeadersHold(node, seen);
@@ -96,10 +101,10 @@ export class CommitCheck {
   #leaderCompleteness(node: Observation, last: ObservedNode | null): void {
     if (staysLeader(last, node)) return;
     for (let index = node.firstStored; index <= this.highest; index++) {
-      const term = this.#terms[index];
+      const term = this.#terms.get(index);
       // Skip entries that were committed in this leader's term or later. A leader that was paused during its election
       // may learn that it won only after later terms have committed more entries.
-      if (term === undefined || (this.#committedIn[index] ?? 0) >= node.term) continue;
+      if (term === undefined || (this.#committedIn.get(index) ?? 0) >= node.term) continue;
       assertSafety(
         node.termAt(index) === term,
         'leader-completeness',
@@ -116,10 +121,10 @@ export class CommitCheck {
     for (const [other, { observation, log }] of seen) {
       if (observation.role !== 'leader' || observation.term <= term || log.first > commit) continue;
       assertSafety(
-        log.at(commit) === this.#terms[commit],
+        log.at(commit) === this.#terms.get(commit),
         'leader-completeness',
         () =>
-          `${id} commits ${this.#terms[commit] ?? ''}/${commit} in term ${term}, which ${other} lacks, leader of term ${observation.term}`,
+          `${id} commits ${this.#terms.get(commit) ?? ''}/${commit} in term ${term}, which ${other} lacks, leader of term ${observation.term}`,
       );
     }
   }
@@ -127,7 +132,7 @@ export class CommitCheck {
   /** Checks that a majority still has the highest committed entry. For `node`, only its current log counts. */
   stillHeld(node: Observation, deciders: Configuration | null, seen: ObservedNodes): void {
     const index = this.highest;
-    const term = this.#terms[index];
+    const term = this.#terms.get(index);
     const holds = (voter: string): boolean => {
       if (voter === node.id) return node.firstStored > index || node.termAt(index) === term;
       const log = seen.get(voter)?.log;
@@ -154,20 +159,20 @@ export class CommitCheck {
   staysDurable(node: Observation, log: ObservedLog): void {
     const held = this.#held.get(node.id) ?? 0;
     if (held > 0) {
-      const isThere = log.first > held || log.at(held) === this.#terms[held];
+      const isThere = log.first > held || log.at(held) === this.#terms.get(held);
       assertSafety(
         isThere,
         'committed-durable',
         () =>
-          `${node.id} has lost ${this.#terms[held] ?? ''}/${held}, which is committed and was durable on it; its log now ends at ${node.last}`,
+          `${node.id} has lost ${this.#terms.get(held) ?? ''}/${held}, which is committed and was durable on it; its log now ends at ${node.last}`,
       );
     }
     // The node's entry at that index may differ from the committed entry. In that case, rely only on the node's own
     // commit index.
     const most = Math.min(node.durable, this.highest);
     if (most <= held) return;
-    const sure = log.at(most) === this.#terms[most] ? most : Math.min(node.durable, node.commit);
-    if (sure > held && log.at(sure) === this.#terms[sure]) this.#held.set(node.id, sure);
+    const sure = log.at(most) === this.#terms.get(most) ? most : Math.min(node.durable, node.commit);
+    if (sure > held && log.at(sure) === this.#terms.get(sure)) this.#held.set(node.id, sure);
   }
 }
 

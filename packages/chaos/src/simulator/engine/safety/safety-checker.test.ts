@@ -317,6 +317,26 @@ describe('current-term-commit', () => {
   });
 });
 
+describe('a restored cluster, whose indices exceed 32 bits', () => {
+  const base = 2 ** 42;
+  const restored = { firstStored: base + 1, baseTerm: 1, snapshot: base, commit: base, applied: base };
+
+  beforeEach(() => {
+    cluster.seeAll(ALL, { ...restored, term: 1, durable: base });
+    expect(
+      cluster.reign('n1', ['n2'], { term: 2, firstStored: base + 1, log: [2], commit: base + 1 }),
+    ).toBeNull();
+  });
+
+  it('allows a follower to learn of a commit in a later term', () => {
+    expect(cluster.see('n3', { term: 3, log: [2], durable: base + 1, commit: base + 1 })).toBeNull();
+  });
+
+  it('must not elect a leader that lacks a committed entry', () => {
+    expect(cluster.lead('n3', { term: 3 })).toBe('leader-completeness');
+  });
+});
+
 describe('committed-on-quorum', () => {
   const log = [1, 1];
 

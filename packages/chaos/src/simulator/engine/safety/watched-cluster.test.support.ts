@@ -102,12 +102,13 @@ export class WatchedCluster {
     { term, log, commit = 0, ...more }: Partial<Facts> & { term: number; log: readonly number[] },
   ): string | null {
     const all = { term, votedFor: leader, ...more };
+    const base = (more.firstStored ?? 1) - 1;
     return (
       this.elect(leader, term, [leader, ...followers]) ??
       this.seeAll(followers, { role: 'follower', ...all }) ??
-      this.see(leader, { role: 'leader', ...all, log, durable: 0 }) ??
-      this.seeAll(followers, { log, durable: log.length }) ??
-      this.see(leader, { durable: log.length }) ??
+      this.see(leader, { role: 'leader', ...all, log, durable: base }) ??
+      this.seeAll(followers, { log, durable: base + log.length }) ??
+      this.see(leader, { durable: base + log.length }) ??
       this.see(leader, { commit, applied: commit }) ??
       this.seeAll(followers, { commit, applied: commit })
     );
