@@ -22,6 +22,7 @@ describe('an unknown option', () => {
     [{ EX: 5 }, 'the nearest is "ttlMs"'],
     [{ ifNotExists: true }, 'the nearest is "ifAbsent"'],
     [{ ifAbsent: 'false' }, 'expected ifAbsent to be one of true, false'],
+    [{ signal: null }, 'expected signal to be an AbortSignal'],
     ['EX', 'expected the options of put to be an object'],
     [null, 'expected the options of put to be an object'],
     [AbortSignal.abort(), 'put has no option'],

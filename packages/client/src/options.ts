@@ -18,7 +18,7 @@ import type {
 import { systemRandom } from './system/random.ts';
 import { securityOf, type ClientTlsOptions, type Credentials } from './system/security.ts';
 import type { ClientTracer } from './system/tracing.ts';
-import { ANY, FLAG, optionsCheck, type Rules } from './system/check-options.ts';
+import { ANY, FLAG, optionsCheck, SIGNAL, type Rules } from './system/check-options.ts';
 
 /** How a client is set up. All times are in milliseconds. */
 export interface ClientOptions extends Credentials {
@@ -102,7 +102,7 @@ export interface GetOptions extends CallOptions {
   readonly revision?: number | undefined;
 }
 
-export const CALL_RULES: Rules<CallOptions> = { timeoutMs: ANY, signal: ANY };
+export const CALL_RULES: Rules<CallOptions> = { timeoutMs: ANY, signal: SIGNAL };
 const READ_RULES: Rules<Omit<GetOptions, 'revision'>> = { ...CALL_RULES, consistency: ANY, endpoint: ANY };
 export const GET_RULES: Rules<GetOptions> = { ...READ_RULES, revision: ANY };
 export const checkCallOptions = optionsCheck<CallOptions>(CALL_RULES);
@@ -149,7 +149,7 @@ const checkClientOptions = optionsCheck<ClientOptions>({
   backoff: ANY,
   tracer: ANY,
   interceptors: ANY,
-  signal: ANY,
+  signal: SIGNAL,
   clock: ANY,
   random: ANY,
   connectSocket: ANY,

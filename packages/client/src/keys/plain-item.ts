@@ -24,7 +24,7 @@ export function textOf(bytes: Uint8Array): string {
 
 /** Throws `invalid_value` instead of rounding a number, which the caller might then use or write back. */
 export function parseJson<Value>(text: string, schema: Schema<Value> | undefined): Value {
-  const parsed: unknown = JSON.parse(text.startsWith('\uFEFF') ? text.slice(1) : text);
+  const parsed = parseRounding(text);
   const rounded = findRoundedNumber(text);
   if (rounded !== undefined)
     throw new SeaworthyError(
@@ -32,6 +32,11 @@ export function parseJson<Value>(text: string, schema: Schema<Value> | undefined
       `JavaScript would round the number ${rounded.slice(0, 40)}; store it as a string, or read the item's text without a schema`,
     );
   return schema === undefined ? (parsed as Value) : schema.parse(parsed);
+}
+
+/** Like {@link parseJson}, but lets JavaScript round numbers. */
+export function parseRounding(text: string): unknown {
+  return JSON.parse(text.startsWith('\uFEFF') ? text.slice(1) : text);
 }
 
 /** Whether `bytes` were decoded to `text` without loss. */

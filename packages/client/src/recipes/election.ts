@@ -11,7 +11,7 @@ import { checkName, LEASE_TTL } from '../keys/validate.ts';
 import { Watch } from '../keys/watch.ts';
 import { checkCallOptions, type CallOptions } from '../options.ts';
 import { abortAfter } from '../system/timeouts.ts';
-import { ANY, optionsCheck } from '../system/check-options.ts';
+import { optionsCheck, SIGNAL } from '../system/check-options.ts';
 import { linkSignals } from '../util/abort.ts';
 import { interruptible } from '../util/interruptible.ts';
 import { Leadership } from './leadership.ts';
@@ -34,7 +34,7 @@ export interface ObserveOptions {
 }
 
 const checkElectionOptions = optionsCheck<ElectionOptions>({ ttlMs: LEASE_TTL });
-const checkObserveOptions = optionsCheck<ObserveOptions>({ signal: ANY });
+const checkObserveOptions = optionsCheck<ObserveOptions>({ signal: SIGNAL });
 
 /**
  * A leader election. The leader is the holder of the lock with the same name, which may also be a client of etcd's API.

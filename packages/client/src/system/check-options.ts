@@ -20,6 +20,11 @@ export type OptionsCheck = (method: string, options: unknown) => void;
 
 /** For a value that is validated where it is used. */
 export const ANY: Rule = { expected: 'anything', holds: () => true };
+/** A signal of another realm, or of a polyfill, is no instance of this realm's class. */
+export const SIGNAL: Rule = {
+  expected: 'an AbortSignal',
+  holds: (value) => typeof value === 'object' && value !== null && 'aborted' in value,
+};
 export const FLAG: Rule = oneOf(true, false);
 
 export function oneOf(...choices: readonly unknown[]): Rule {

@@ -1,7 +1,8 @@
 import { invalidArgument, isSeaworthyError, messageOf, SeaworthyError, type ValueIssue } from '../errors.ts';
 import type { Bytes } from '../keys/bytes.ts';
-import { asItem, isExact, parseJson, textOf, type WrittenValue } from '../keys/plain-item.ts';
+import { asItem, isExact, parseJson, parseRounding, textOf, type WrittenValue } from '../keys/plain-item.ts';
 import type { ReadValue } from '../keys/single-results.ts';
+import { withoutRoundedNumbers } from '../util/json-numbers.ts';
 import { isInQueue } from '../wire/index.ts';
 import { differenceOf } from './difference.ts';
 import { andThen, type MaybePromise } from './maybe-promise.ts';
@@ -125,8 +126,22 @@ export class JsonCodec<Input, Output> {
     try {
       return this.#validate(parseJson(text, undefined));
     } catch (error) {
-      return failure(isSeaworthyError(error) ? error.message : `it is not JSON: ${messageOf(error)}`);
+      if (!isSeaworthyError(error)) return failure(`it is not JSON: ${messageOf(error)}`);
+      return this.#readIfNumbersAreUnused(text, failure(error.message));
     }
+  }
+
+  /** A rounded number does no harm in a field that the schema strips. The output is then the same without the number. */
+  #readIfNumbersAreUnused(text: string, refusal: Checked<Output>): MaybePromise<Checked<Output>> {
+    return andThen(this.#validate(parseRounding(text)), (read) =>
+      andThen(this.#validate(parseRounding(withoutRoundedNumbers(text))), (without) =>
+        read.issues === undefined &&
+        without.issues === undefined &&
+        differenceOf(read.value, without.value, true) === null
+          ? read
+          : refusal,
+      ),
+    );
   }
 
   /** Returns the JSON of `stored` if parsing and validating that JSON gives `output`, and otherwise the issues. */

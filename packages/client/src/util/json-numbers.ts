@@ -13,9 +13,17 @@ export function isExactNumber(text: string): boolean {
 /** The first number in valid JSON that `JSON.parse` would round; undefined if there is none. */
 export function findRoundedNumber(json: string): string | undefined {
   if (!SUSPECT.test(json)) return undefined;
-  for (const [token] of json.matchAll(STRING_OR_NUMBER))
-    if (!token.startsWith('"') && !isExactNumber(token) && !isPrintedFraction(token)) return token;
+  for (const [token] of json.matchAll(STRING_OR_NUMBER)) if (isRounded(token)) return token;
   return undefined;
+}
+
+/** Replaces each number in valid JSON that `JSON.parse` would round by `null`. */
+export function withoutRoundedNumbers(json: string): string {
+  return json.replaceAll(STRING_OR_NUMBER, (token) => (isRounded(token) ? 'null' : token));
+}
+
+function isRounded(token: string): boolean {
+  return !token.startsWith('"') && !isExactNumber(token) && !isPrintedFraction(token);
 }
 
 /** Whether `text` is the long form of a double, such as 0.10000000000000001 for 0.1. */

@@ -12,7 +12,7 @@ import type { BackupHeader, BackupKey } from '../../backup/backup-types.ts';
 import { isInS3, splitLocation, withStore } from '../../backup/objects/locations.ts';
 import { SeaworthyError } from '../../errors.ts';
 import { isSerializable } from '../../options.ts';
-import { ANY, optionsCheck } from '../../system/check-options.ts';
+import { ANY, optionsCheck, SIGNAL } from '../../system/check-options.ts';
 import type { JsonApi } from '../http/json-api.ts';
 import { withConnection } from '../http/sticky-connection.ts';
 import { BackupCalls, type Begun } from './backup-calls.ts';
@@ -42,7 +42,7 @@ export interface BackupOptions {
 }
 
 const checkBackupOptions = optionsCheck<BackupOptions>({
-  signal: ANY,
+  signal: SIGNAL,
   key: ANY,
   consistency: ANY,
   onProgress: ANY,

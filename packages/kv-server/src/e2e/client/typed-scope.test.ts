@@ -233,6 +233,19 @@ describe('a typed scope', () => {
   });
 });
 
+it('a number that JavaScript would round is ignored in a stripped field, but is not lost by a write', async () => {
+  const plain = newScope();
+  const text = '{"on":true,"updatedNs":1799459000123456789}';
+  await plain.put('flag', text);
+  const flags = plain.scope('', { schema: z.object({ on: z.boolean() }) });
+  expect((await flags.get('flag'))?.value).toEqual({ on: true });
+  const toggle = flags.transaction(async (tx) => tx.put('flag', { on: !(await tx.get('flag'))?.value.on }));
+  await expect(toggle).rejects.toMatchObject({ code: 'invalid_value' });
+  expect((await plain.get('flag'))?.text).toBe(text);
+  const times = plain.scope('', { schema: z.object({ updatedNs: z.number().nullable() }) });
+  await expect(times.get('flag')).rejects.toThrow(/round the number 1799459000123456789/);
+});
+
 it('a number that JavaScript would round is refused, and never written back', async () => {
   const plain = newScope();
   const text = '{"id":1234567890123456789,"visits":1}';
