@@ -46,15 +46,11 @@ function options() {
       bump: { type: 'string' },
       'dry-run': { type: 'boolean', default: false },
       'skip-tests': { type: 'boolean', default: false },
-      // Still accepted, for scripts that pass it.
-      since: { type: 'string' },
     },
   });
   if (!/^(major|minor|patch|\d+\.\d+\.\d+(-[\w.]+)?)$/.test(values.bump ?? ''))
     throw new Error(`which one?\n${USAGE}`);
   if (/^\d/.test(values.bump)) checkIsNewer(values.bump);
-  if (values.since !== undefined)
-    console.warn('release: --since has no effect: the notes are the section "Unreleased" of CHANGELOG.md');
   return values;
 }
 

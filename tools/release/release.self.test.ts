@@ -50,11 +50,11 @@ beforeAll(async () => {
 
 afterAll(() => rm(repository, { recursive: true, force: true }));
 
-it('the release command refuses missing notes before it builds, and warns that --since has no effect', async () => {
-  await expect(release(['--since', 'v0.1.0'])).rejects.toMatchObject({
+it('the release command refuses missing notes before it builds', async () => {
+  await expect(release()).rejects.toMatchObject({
     code: 1,
     stdout: '',
-    stderr: expect.stringMatching(/--since has no effect[^]*no notes under "## Unreleased"/) as unknown,
+    stderr: expect.stringMatching(/no notes under "## Unreleased"/) as unknown,
   });
 });
 
