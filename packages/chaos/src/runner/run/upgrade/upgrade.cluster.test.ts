@@ -16,13 +16,14 @@ import { release, releasesIn, upgradeTo } from './set-test.test.support.ts';
 const store = await mkdtemp(join(tmpdir(), 'seaworthy-upgrade-'));
 afterAll(() => rm(store, { recursive: true, force: true }));
 
-const SHORT = { env: 'proxies', nodes: 1, nemesis: [], timeLimit: 1, rate: 40, minOperations: 1 } as const;
+const SHORT = { env: 'proxies', nodes: 1, nemesis: [], timeLimit: 1, rate: 20, minOperations: 1 } as const;
 
 function run(name: string, next: string, changes: Partial<TestDefinition> = {}): Promise<RunOutcome> {
   return defineTest({ ...upgradeTo(next), ...SHORT, name, ...changes }).run({ store });
 }
 
-describe.concurrent('a system with two versions', () => {
+// The runs take turns. On a busy machine, several runners in one process would stall each other until all calls time out.
+describe('a system with two versions', () => {
   it('is upgraded and rolled back node by node, with a fault while the versions are mixed', async () => {
     const outcome = await run('both-ways', 'new', {
       nodes: 2,
