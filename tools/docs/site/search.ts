@@ -13,7 +13,11 @@ export const SEARCH = {
   searchOptions: {
     tokenize: (query: string): string[] => query.match(/--[a-z][\w-]*|[\p{L}\p{N}]+/gu) ?? [],
     fuzzy: (term: string): number | false => !term.startsWith('--') && 0.2,
-    boostDocument: (page: string, term: string): number =>
-      term.startsWith('--') && /\/reference\/(?:chaos|checker|cli|configuration)\.html/.test(page) ? 5 : 1,
+    boostDocument: (page: string, term: string): number => {
+      if (!term.startsWith('--')) return 1;
+      // Other commands share flags with `run`, and their short sections would otherwise rank above its own.
+      if (/\/reference\/chaos\.html#(?:system|workload|faults|runs-and-results)$/.test(page)) return 10;
+      return /\/reference\/(?:chaos|checker|cli|configuration)\.html/.test(page) ? 5 : 1;
+    },
   },
 };

@@ -33,7 +33,19 @@ async function call(node, path, request, signal) {
   return await response.json();
 }
 
+/**
+ * etcd raises the version of the cluster a few seconds after its last member was upgraded, and a rollback still works
+ * until then. So a node counts as up only once that has happened.
+ */
+async function requireClusterVersion(node, upgraded, signal) {
+  const { etcdserver, etcdcluster } = await (await fetch(`${node.url}/version`, { signal })).json();
+  if (etcdserver.startsWith('3.4')) upgraded.add(node.id);
+  if (upgraded.size === 3 && !etcdcluster.startsWith('3.4'))
+    throw new Error(`the cluster still has the version ${etcdcluster}`);
+}
+
 function upgradeTest() {
+  const upgraded = new Set();
   return defineTest({
     system: {
       name: 'etcd',
@@ -41,6 +53,7 @@ function upgradeTest() {
       ports: system.ports,
       versions: [release('3.3.15'), release('3.4.16')],
       async status(node, signal) {
+        await requireClusterVersion(node, upgraded, signal);
         const { header, leader, raftTerm } = await call(node, 'maintenance/status', {}, signal);
         return { isLeader: leader === header.member_id, term: Number(raftTerm) };
       },
