@@ -7,7 +7,10 @@ import type { SystemDescription, SystemNode } from '../../environment/define-sys
 import type { TestDefinition } from '../../test-file/test-definition.ts';
 import type { RunOutcome } from '../run-experiment.ts';
 
-export const SERVER = fileURLToPath(new URL('set-server.test.support.mjs', import.meta.url));
+/** The server is not compiled, so this path leads to its source from `dist` too. */
+export const SERVER: string = fileURLToPath(
+  new URL('../../../../src/runner/run/upgrade/set-server.test.support.mjs', import.meta.url),
+);
 
 export function release(name: string): NonNullable<SystemDescription['versions']>[0] {
   const command = ({ index, host, ports, nodes: [primary] }: SystemNode): (string | number)[] => [

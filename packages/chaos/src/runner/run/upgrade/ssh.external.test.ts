@@ -1,16 +1,12 @@
 import { execFile } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 
+import { programArgs } from '@seaworthy/test-support';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import { HAS_SSHD, Machines } from '../../environment/ssh/machines.test.support.ts';
 
-/** The program runs from its source, because the build has neither it nor the server that it starts. */
-const RUNNER = [
-  ...['--conditions', '@seaworthy/source', '--import', import.meta.resolve('tsx')],
-  fileURLToPath(new URL('ssh-run.test.support.ts', import.meta.url)),
-];
+const RUNNER = programArgs(new URL('ssh-run.test.support.ts', import.meta.url));
 
 describe.runIf(HAS_SSHD)('an upgrade over SSH', { timeout: 180_000 }, () => {
   let machines: Machines;
