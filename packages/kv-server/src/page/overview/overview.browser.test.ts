@@ -143,7 +143,8 @@ describeLivePage('the views Overview and Members', { nodes: 3 }, (live) => {
     await live.page.getByLabel('Peer address of the new node').fill(`127.0.0.1:${port}`);
     await live.press('Replace');
     await control('Remove n3').waitFor({ state: 'detached' });
-    await see('To do', 'Nothing to do');
+    // Unlike `see`, this shows the remaining problem if it fails.
+    await expect.poll(() => region('To do').innerText(), { timeout: 30_000 }).toContain('Nothing to do');
     expect(newcomer.status()?.voters).toEqual(['n1', 'n2', expect.stringMatching(/^n4/)]);
   });
 
