@@ -1,4 +1,4 @@
-// ESLint enforces these tables, and `npm run generate` writes them into docs/internals.
+// ESLint enforces these tables. `npm run generate` writes the first two into docs/internals/architecture.md.
 
 /** What a package may import from the workspace: a package with all its entry points, or single entry points. */
 export const MAY_IMPORT = {
@@ -34,66 +34,66 @@ export const TESTING_MAY_IMPORT = {
 /** The folders under `src` of a package, the highest first; see layers.js. Tests may import all of them. */
 export const LAYERS = {
   'kv-server': [
-    ['cli.ts', 'index.ts', 'internal.ts', 'test-cluster'],
+    ['cli.ts', 'index.ts', 'internal.ts', 'test-cluster'], // entry points, and a cluster in memory for users' tests
     'commands',
-    'config',
-    'server',
-    'page',
-    'api/listener',
-    ['api/etcd', 'api/live', 'api/native'],
-    ['api/grpc', 'api/http', 'api/lines'],
-    'api/shared',
-    'health',
-    'service',
-    'admission',
+    'config', // flags, environment and file
+    'server', // the wiring of `KvServer`
+    'page', // the console's browser code
+    'api/listener', // the client port, which detects each connection's protocol
+    ['api/etcd', 'api/live', 'api/native'], // etcd's API, the console's stream of updates, and the native protocol
+    ['api/grpc', 'api/http', 'api/lines'], // gRPC with HTTP/2, the HTTP routes, and the line protocol
+    'api/shared', // code that the text APIs share
+    'health', // status, metrics and conditions
+    'service', // the path of every request; authentication and watches
+    'admission', // limits, queues and throttles
     ['tls', 'tracing'],
-    'machine',
+    'machine', // the state machine: keys, transactions, sessions, leases, rights and snapshots
     ['util', 'version.ts'],
   ],
   replica: [
     ['index.ts', 'internal.ts'],
-    'replica',
-    'recovery',
+    'replica', // `startReplica`
+    'recovery', // backups, restore and recovery
     'metrics',
-    'node',
-    'proposals',
-    ['digest', 'level', 'pauses'],
-    'membership',
-    'tls',
-    'machine',
+    'node', // the life cycle of one node
+    'proposals', // deadlines, retries and reads
+    ['digest', 'level', 'pauses'], // comparing the members' states, raising the level, and announcing blocking work
+    'membership', // bootstrap, membership changes, and the detection of stale data
+    'tls', // certificates and their reloading
+    'machine', // the wrapper around a user's state machine
     'sessions',
     ['util', 'errors.ts'],
   ],
   client: [
     ['cli.ts', 'internal.ts', 'internal-testing.ts'],
-    'cli',
-    'bench',
+    'cli', // commands and the prompt
+    'bench', // the load generator
     'index.ts',
     'connect.ts',
     'client.ts',
-    'admin',
-    'keys/keyspace.ts',
+    'admin', // members, access control, backups and status
+    'keys/keyspace.ts', // the methods of clients and scopes
     'intercept',
-    'typed',
-    'recipes',
+    'typed', // scopes with a schema
+    'recipes', // local copies, elections, semaphores and registration
+    // Keys, transactions, watches, leases and locks; finding the leader and retrying; the formats of backups and archives.
     ['keys', 'connection', 'backup'],
     'options.ts',
-    'system',
+    'system', // clock, randomness, WebSocket and HTTP
     'errors.ts',
-    ['wire', 'text'],
+    ['wire', 'text'], // the native protocol, and reading and printing users' text
     'util',
   ],
   chaos: [
     [['cli.ts', 'index.ts', 'cli']],
-    'seaworthy',
-    // The simulator is above the runner, so that the runner cannot import it.
-    'simulator',
-    // What runs a test: all of `runner` that is not listed below.
-    'runner',
+    'seaworthy', // the tests of Seaworthy's own store, real and simulated
+    'simulator', // above the runner, so that the runner cannot import it
+    'runner', // test files, scripted faults and the phases of a run: all of `runner` that is not listed below
     [['runner/report', 'runner/verdict']],
-    ['runner/nemesis', 'runner/workloads'],
-    'runner/view',
+    ['runner/nemesis', 'runner/workloads'], // the faults with their planning, and the built-in workloads
+    'runner/view', // the state of a run, derived from its history
     ['runner/checkers', 'runner/assertions', 'runner/generators', 'runner/clients'],
+    // Processes, containers and SSH, with the control of network, disk, clock and CPU; events and their recording.
     ['runner/environment', 'runner/history'],
     [['util', 'errors.ts', 'version.ts']],
   ],

@@ -1,5 +1,5 @@
 // Runs the chart and the manifest in a real Kubernetes, while clients write to the store; see
-// docs/internals/development.md#operational-scenarios.
+// tools/README.md#scenarios.
 // npx nx run tools:kubernetes [--only NAME,…] [--keep] [--down] [--from CHECKOUT] [--programs DIR]
 //
 // The test needs Linux, a Docker engine that runs as root, two idle cores, 6 GB of memory, and `micromamba`. The first

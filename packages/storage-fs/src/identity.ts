@@ -1,3 +1,12 @@
+// The file `identity` names the cluster and the node of a data directory, in three lines of UTF-8:
+//
+//     seaworthy storage format 1
+//     {"clusterId":"harbour","nodeId":"n1"}
+//     crc32 bbe109f4
+//
+// The checksum, in hexadecimal, covers the first two lines. The first line has the same structure in every format, and
+// a reader that does not know the format's number reads no further. The file is written in the same way as the note.
+
 import { crc32 } from 'node:zlib';
 
 import { isNodeId } from '@seaworthy/core/internal';

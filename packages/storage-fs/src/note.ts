@@ -1,3 +1,13 @@
+// The file `note` consists of a first line, the raw bytes that the program has stored, a line feed, and a last line:
+//
+//     seaworthy note format 1
+//     {"any":"bytes"}
+//     crc32 3809a9c9
+//
+// The checksum covers the first line and the program's bytes, but not the line feed that follows them. The first line
+// has the same structure in every format. A new note is written to `note.tmp` and synced, then renamed, and then the
+// directory is synced.
+
 import { crc32 } from 'node:zlib';
 
 import { retryableIfFull, StorageError, unknownFormat } from './errors.ts';

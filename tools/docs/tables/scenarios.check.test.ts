@@ -5,7 +5,6 @@ import { expect, it } from 'vitest';
 
 import { DEFECTS, WORKLOADS, type DefectName } from '../../detection/other-systems/matrix/defects.ts';
 import { isInMatrix } from '../../detection/other-systems/matrix/trial.ts';
-import { KINDS } from '../../../packages/chaos/src/seaworthy/hostile/kinds/index.ts';
 import { code, listNames, PageTables, UNWRITTEN } from './page-tables.test.support.ts';
 
 /** The titles of a file's tests, as they are written in its source. */
@@ -29,23 +28,13 @@ it('the index of Raft’s scenarios has every lab test', async () => {
   await page.expectUpToDate();
 });
 
-it('the manual says what every kind of misbehaving client does', async () => {
-  const page = new PageTables('docs/internals/development.md');
-  page.first('kind').rows = Object.entries(KINDS).map(([name, { does }]) => [code(name), does]);
-  await page.expectUpToDate();
-});
-
 it('the manual describes every defect, and says which workload detects it', async () => {
   const page = new PageTables('docs/reference/chaos-detection.md');
-  page.first('defect', 'The defects').rows = Object.entries(DEFECTS).map(
-    ([name, { on, does, failover, analysis }]) => [code(name), `the ${on} ${does}`, failover, analysis],
-  );
-  const matrix = page.first('defect', 'Which workload detects what');
-  matrix.header = ['defect', ...WORKLOADS.map(code)];
-  matrix.rows = (Object.keys(DEFECTS) as DefectName[]).map((name) => [
-    code(name),
-    ...WORKLOADS.map((workload) => (isInMatrix(name, workload) ? 'yes' : 'no')),
-  ]);
+  page.first('defect').rows = Object.entries(DEFECTS).map(([name, { on, does }]) => {
+    const detecting = WORKLOADS.filter((workload) => isInMatrix(name as DefectName, workload));
+    const listed = detecting.length === WORKLOADS.length ? 'all' : detecting.map(code).join(', ');
+    return [code(name), `the ${on} ${does}`, listed];
+  });
   listNames(page.all('workload', 'What a workload cannot detect'), WORKLOADS);
   await page.expectUpToDate();
 });

@@ -18,13 +18,8 @@ export interface KindContext {
   readonly signal: AbortSignal;
 }
 
-/** One kind of misbehaving client. */
-export interface Kind {
-  /** What the clients do; for display. */
-  readonly does: string;
-  /** Runs the clients until the context's signal aborts. */
-  readonly run: (context: KindContext) => Promise<void>;
-}
+/** One kind of misbehaving client. The function runs such clients until the context's signal aborts. */
+export type Kind = (context: KindContext) => Promise<void>;
 
 export function allServers({ leader, followers }: KindContext): readonly ServerPorts[] {
   return [leader, ...followers];

@@ -18,7 +18,7 @@ serveParent(async ({ kind, leader, followers, seed, forMs }: HostileJob): Promis
   setTimeout(() => end.abort(), forMs);
   try {
     const random = new SeededRandom(seed);
-    await KINDS[kind].run({ leader, followers, random, tally, signal: end.signal });
+    await KINDS[kind]({ leader, followers, random, tally, signal: end.signal });
     const { user, system } = process.cpuUsage();
     return { ...tally.counts, cpuMs: (user + system) / 1000 };
   } catch (error) {

@@ -11,21 +11,19 @@ const JSON_TYPE = { 'content-type': 'application/json' };
 /** Large values go to few keys, so that the store does not grow for ever. */
 const KEYS = 16;
 
-export const largePuts: Kind = {
-  does: 'write values of 1 MiB, 200 at a time',
-  run: async (context) => {
-    const { leader, tally, random } = context;
-    const body = Buffer.alloc(MIB, 'x');
-    await runClients(context, 200, async () => {
-      tally.count('puts of 1 MiB');
-      await httpCall(context, leader, {
-        method: 'PUT',
-        path: `/v1/kv/greedy%2Flarge-${random.below(KEYS)}`,
-        headers: RAW,
-        body,
-      });
+/** These clients write values of 1 MiB, 200 at a time. */
+export const largePuts: Kind = async (context) => {
+  const { leader, tally, random } = context;
+  const body = Buffer.alloc(MIB, 'x');
+  await runClients(context, 200, async () => {
+    tally.count('puts of 1 MiB');
+    await httpCall(context, leader, {
+      method: 'PUT',
+      path: `/v1/kv/greedy%2Flarge-${random.below(KEYS)}`,
+      headers: RAW,
+      body,
     });
-  },
+  });
 };
 
 /** Bodies that are costly to parse, or too long. */
@@ -40,36 +38,32 @@ function hugeBodies(): readonly string[] {
   ];
 }
 
-export const hugeJson: Kind = {
-  does: 'send megabytes of JSON: deeply nested, flat, full of escapes, and too long',
-  run: async (context) => {
-    const bodies = hugeBodies();
-    await runClients(context, 20, async () => {
-      context.tally.count('bodies');
-      await httpCall(context, context.leader, {
-        method: 'PUT',
-        path: '/v1/kv/greedy%2Fjson',
-        headers: JSON_TYPE,
-        body: context.random.pick(bodies),
-      });
+/** These clients send megabytes of JSON: deeply nested, flat, full of escapes, and too long. */
+export const hugeJson: Kind = async (context) => {
+  const bodies = hugeBodies();
+  await runClients(context, 20, async () => {
+    context.tally.count('bodies');
+    await httpCall(context, context.leader, {
+      method: 'PUT',
+      path: '/v1/kv/greedy%2Fjson',
+      headers: JSON_TYPE,
+      body: context.random.pick(bodies),
     });
-  },
+  });
 };
 
-export const chunkedBodies: Kind = {
-  does: 'send chunked bodies without a length, some longer than allowed',
-  run: async (context) => {
-    const piece = Buffer.alloc(MIB / 4, 'x');
-    await runClients(context, 60, async () => {
-      context.tally.count('bodies');
-      await httpCall(context, context.leader, {
-        method: 'PUT',
-        path: `/v1/kv/greedy%2Fchunked-${context.random.below(KEYS)}`,
-        headers: RAW,
-        body: Array.from({ length: 1 + context.random.below(20) }, () => piece),
-      });
+/** These clients send chunked bodies without a length, some longer than allowed. */
+export const chunkedBodies: Kind = async (context) => {
+  const piece = Buffer.alloc(MIB / 4, 'x');
+  await runClients(context, 60, async () => {
+    context.tally.count('bodies');
+    await httpCall(context, context.leader, {
+      method: 'PUT',
+      path: `/v1/kv/greedy%2Fchunked-${context.random.below(KEYS)}`,
+      headers: RAW,
+      body: Array.from({ length: 1 + context.random.below(20) }, () => piece),
     });
-  },
+  });
 };
 
 /** Sends `text` one byte at a time, until it ends or the connection closes. */
@@ -81,41 +75,37 @@ async function drip(text: string, { signal }: KindContext, socket: Socket): Prom
   }
 }
 
-export const slowSenders: Kind = {
-  does: 'send headers or bodies byte by byte',
-  run: async (context) => {
-    const start = 'PUT /v1/kv/greedy%2Fslow HTTP/1.1\r\nHost: localhost\r\n';
-    const type = 'Content-Type: application/octet-stream\r\n';
-    const head = `${start}${type}Content-Length: 1000000\r\n\r\n`;
-    const servers = allServers(context);
-    await runClients(context, 150, async (client) => {
-      context.tally.count('requests');
-      await rawCall(context, context.random.pick(servers).clients, async (socket) => {
-        if (client % 2 === 0) await drip(`${start}X-Slow: ${'x'.repeat(100_000)}`, context, socket);
-        else {
-          socket.write(head);
-          await drip('x'.repeat(1_000_000), context, socket);
-        }
-      });
+/** These clients send headers or bodies byte by byte. */
+export const slowSenders: Kind = async (context) => {
+  const start = 'PUT /v1/kv/greedy%2Fslow HTTP/1.1\r\nHost: localhost\r\n';
+  const type = 'Content-Type: application/octet-stream\r\n';
+  const head = `${start}${type}Content-Length: 1000000\r\n\r\n`;
+  const servers = allServers(context);
+  await runClients(context, 150, async (client) => {
+    context.tally.count('requests');
+    await rawCall(context, context.random.pick(servers).clients, async (socket) => {
+      if (client % 2 === 0) await drip(`${start}X-Slow: ${'x'.repeat(100_000)}`, context, socket);
+      else {
+        socket.write(head);
+        await drip('x'.repeat(1_000_000), context, socket);
+      }
     });
-  },
+  });
 };
 
-export const abandoned: Kind = {
-  does: 'abort requests half-way, or do not wait for the response',
-  run: async (context) => {
-    const { leader, tally, signal } = context;
-    const half = Buffer.alloc(MIB / 2, 'x');
-    const head = `PUT /v1/kv/greedy%2Fabandoned HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/octet-stream\r\n`;
-    await runClients(context, 40, async (client) => {
-      tally.count('requests');
-      await rawCall(context, leader.clients, async (socket) => {
-        const length = client % 2 === 0 ? half.length : MIB;
-        socket.write(`${head}Content-Length: ${length}\r\n\r\n`);
-        socket.write(half);
-        await pauseFor(context.random.below(500), signal);
-        socket.destroy();
-      });
+/** These clients abort requests half-way, or do not wait for the response. */
+export const abandoned: Kind = async (context) => {
+  const { leader, tally, signal } = context;
+  const half = Buffer.alloc(MIB / 2, 'x');
+  const head = `PUT /v1/kv/greedy%2Fabandoned HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/octet-stream\r\n`;
+  await runClients(context, 40, async (client) => {
+    tally.count('requests');
+    await rawCall(context, leader.clients, async (socket) => {
+      const length = client % 2 === 0 ? half.length : MIB;
+      socket.write(`${head}Content-Length: ${length}\r\n\r\n`);
+      socket.write(half);
+      await pauseFor(context.random.below(500), signal);
+      socket.destroy();
     });
-  },
+  });
 };

@@ -64,7 +64,7 @@ describe('misbehaving clients', () => {
     const tally = new ListeningTally(expected, end);
     const leader = { clients: Number(new URL(server.clientUrl).port), peers: server.peerAddress.port };
     const random = new SeededRandom(1);
-    await KINDS[kind].run({ leader, followers: [], random, tally, signal: end.signal });
+    await KINDS[kind]({ leader, followers: [], random, tally, signal: end.signal });
     expect(Object.keys(tally.counts.heard)).not.toContain('internal');
   });
 });

@@ -30,82 +30,74 @@ export async function flood(
   });
 }
 
-export const putsInFlight: Kind = {
-  does: 'keep 20,000 writes open on each of 4 connections, and retry refused ones immediately',
-  run: async (context) => {
-    const keys = Array.from({ length: 1000 }, (_, n) => Buffer.from(`greedy/flood-${n}`));
-    const value = Buffer.alloc(100, 'x');
-    await flood(context, { connections: 4, inFlight: 20_000 }, () => ({
-      op: 'put',
-      key: context.random.pick(keys),
-      value,
-    }));
-  },
+/** These clients keep 20,000 writes open on each of 4 connections, and retry refused ones immediately. */
+export const putsInFlight: Kind = async (context) => {
+  const keys = Array.from({ length: 1000 }, (_, n) => Buffer.from(`greedy/flood-${n}`));
+  const value = Buffer.alloc(100, 'x');
+  await flood(context, { connections: 4, inFlight: 20_000 }, () => ({
+    op: 'put',
+    key: context.random.pick(keys),
+    value,
+  }));
 };
 
-export const hotKey: Kind = {
-  does: 'write to a single key, 1,000 operations at a time: put, append and compare-and-set',
-  run: async (context) => {
-    const key = Buffer.from('greedy/hot');
-    const value = Buffer.alloc(100, 'x');
-    const requests: readonly Request[] = [
-      { op: 'put', key, value },
-      { op: 'append', key, value },
-      { op: 'cas', key, expected: value, value },
-    ];
-    await flood(context, { connections: 10, inFlight: 100 }, () => context.random.pick(requests));
-  },
+/** These clients write to a single key, 1,000 operations at a time: put, append and compare-and-set. */
+export const hotKey: Kind = async (context) => {
+  const key = Buffer.from('greedy/hot');
+  const value = Buffer.alloc(100, 'x');
+  const requests: readonly Request[] = [
+    { op: 'put', key, value },
+    { op: 'append', key, value },
+    { op: 'cas', key, expected: value, value },
+  ];
+  await flood(context, { connections: 10, inFlight: 100 }, () => context.random.pick(requests));
 };
 
-export const lazyReaders: Kind = {
-  does: 'request values of 1 MiB, 50 at a time on 30 connections, and do not read the responses',
-  run: async (context) => {
-    const { leader, signal, tally } = context;
-    const headers = { 'content-type': 'application/octet-stream' };
-    const path = '/v1/kv/greedy%2Fanswer';
-    await httpCall(context, leader, { method: 'PUT', path, headers, body: Buffer.alloc(MIB, 'x') });
-    const read: Request = { op: 'get', key: Buffer.from('greedy/answer'), serializable: false };
-    const get = `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
-    await runClients(context, 30, async (client) => {
-      tally.count('reads of 1 MiB', 50);
-      if (client % 2 === 0) {
-        await rawCall(context, leader.clients, (socket) => {
-          socket.write(get.repeat(50));
-          socket.pause();
-        });
-        return;
-      }
-      const caller = await NativeCaller.open(context, leader);
-      if (caller === null) return await pauseFor(RETRY_MS, signal);
-      caller.send(Array.from({ length: 50 }, () => read));
-      caller.stopReading();
-      await caller.closed(signal);
-    });
-  },
+/** These clients request values of 1 MiB, 50 at a time on 30 connections, and do not read the responses. */
+export const lazyReaders: Kind = async (context) => {
+  const { leader, signal, tally } = context;
+  const headers = { 'content-type': 'application/octet-stream' };
+  const path = '/v1/kv/greedy%2Fanswer';
+  await httpCall(context, leader, { method: 'PUT', path, headers, body: Buffer.alloc(MIB, 'x') });
+  const read: Request = { op: 'get', key: Buffer.from('greedy/answer'), serializable: false };
+  const get = `GET ${path} HTTP/1.1\r\nHost: localhost\r\n\r\n`;
+  await runClients(context, 30, async (client) => {
+    tally.count('reads of 1 MiB', 50);
+    if (client % 2 === 0) {
+      await rawCall(context, leader.clients, (socket) => {
+        socket.write(get.repeat(50));
+        socket.pause();
+      });
+      return;
+    }
+    const caller = await NativeCaller.open(context, leader);
+    if (caller === null) return await pauseFor(RETRY_MS, signal);
+    caller.send(Array.from({ length: 50 }, () => read));
+    caller.stopReading();
+    await caller.closed(signal);
+  });
 };
 
-export const garbageFrames: Kind = {
-  does: 'send invalid WebSocket frames: text, random bytes, half a request, too much data',
-  run: async (context) => {
-    const frames: readonly (string | Uint8Array)[] = [
-      '{"op":"put","key":"k","value":"v"}',
-      Buffer.alloc(1000, 0xff),
-      Buffer.from([1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0x7f, 17]),
-      Buffer.alloc(5 * MIB, 1),
-      Buffer.alloc(0),
-      // A meaningless request in a well-formed frame.
-      Buffer.from([1, 0, 0, 0, 0, 3, 0, 0, 0, 1, 2, 3]),
-    ];
-    await runClients(context, 20, async () => {
-      const socket = await openWebSocket(context, context.leader);
-      if (socket === null) return await pauseFor(RETRY_MS, context.signal);
-      context.tally.count('frames');
-      socket.send(context.random.pick(frames));
-      // An error reply leaves the connection open.
-      await Promise.race([untilClosed(socket, context.signal), pauseFor(RETRY_MS, context.signal)]);
-      leave(socket);
-    });
-  },
+/** These clients send invalid WebSocket frames: text, random bytes, half a request, too much data. */
+export const garbageFrames: Kind = async (context) => {
+  const frames: readonly (string | Uint8Array)[] = [
+    '{"op":"put","key":"k","value":"v"}',
+    Buffer.alloc(1000, 0xff),
+    Buffer.from([1, 0, 0, 0, 0, 0xff, 0xff, 0xff, 0x7f, 17]),
+    Buffer.alloc(5 * MIB, 1),
+    Buffer.alloc(0),
+    // A meaningless request in a well-formed frame.
+    Buffer.from([1, 0, 0, 0, 0, 3, 0, 0, 0, 1, 2, 3]),
+  ];
+  await runClients(context, 20, async () => {
+    const socket = await openWebSocket(context, context.leader);
+    if (socket === null) return await pauseFor(RETRY_MS, context.signal);
+    context.tally.count('frames');
+    socket.send(context.random.pick(frames));
+    // An error reply leaves the connection open.
+    await Promise.race([untilClosed(socket, context.signal), pauseFor(RETRY_MS, context.signal)]);
+    leave(socket);
+  });
 };
 
 /** The number of pings sent at a time. With more unanswered pings, `ws` would drop the connection. */
@@ -126,18 +118,16 @@ async function answered(socket: WebSocket, text: string): Promise<void> {
   });
 }
 
-export const endlessPings: Kind = {
-  does: 'send pings without pause, 50 at a time on each of 20 WebSockets',
-  run: async (context) => {
-    const { signal, tally } = context;
-    await runClients(context, 20, async () => {
-      const socket = await openWebSocket(context, context.leader);
-      if (socket === null) return await pauseFor(RETRY_MS, signal);
-      while (!signal.aborted && socket.readyState === socket.OPEN) {
-        tally.count('pings', PINGS);
-        for (let ping = 1; ping < PINGS; ping++) socket.ping();
-        await answered(socket, 'the last');
-      }
-    });
-  },
+/** These clients send pings without pause, 50 at a time on each of 20 WebSockets. */
+export const endlessPings: Kind = async (context) => {
+  const { signal, tally } = context;
+  await runClients(context, 20, async () => {
+    const socket = await openWebSocket(context, context.leader);
+    if (socket === null) return await pauseFor(RETRY_MS, signal);
+    while (!signal.aborted && socket.readyState === socket.OPEN) {
+      tally.count('pings', PINGS);
+      for (let ping = 1; ping < PINGS; ping++) socket.ping();
+      await answered(socket, 'the last');
+    }
+  });
 };

@@ -18,40 +18,34 @@ async function fill(context: KindContext): Promise<number> {
   return caller?.revision ?? 0;
 }
 
-export const rangeScans: Kind = {
-  does: 'count 9,000 keys, 400 times at once',
-  run: async (context) => {
-    await fill(context);
-    const count = { do: 'get', range: RANGE, limit: 0, revision: 0, reverse: false, want: 'count' } as const;
-    const body = encodeTransaction({ if: [], then: [count], else: [] });
-    await flood(context, { connections: 2, inFlight: 200 }, () => ({
-      op: 'query',
-      body,
-      serializable: false,
-    }));
-  },
+/** These clients count 9,000 keys, 400 times at once. */
+export const rangeScans: Kind = async (context) => {
+  await fill(context);
+  const count = { do: 'get', range: RANGE, limit: 0, revision: 0, reverse: false, want: 'count' } as const;
+  const body = encodeTransaction({ if: [], then: [count], else: [] });
+  await flood(context, { connections: 2, inFlight: 200 }, () => ({
+    op: 'query',
+    body,
+    serializable: false,
+  }));
 };
 
-export const wideTransactions: Kind = {
-  does: 'send transactions with a condition on 9,000 keys, 1,000 at a time',
-  run: async (context) => {
-    await fill(context);
-    const body = encodeTransaction({
-      if: [{ range: RANGE, aspect: 'version', relation: 'greater', operand: 0 }],
-      then: [{ do: 'add', key: Buffer.from('greedy/wide'), amount: 1 }],
-      else: [],
-    });
-    await flood(context, { connections: 2, inFlight: 500 }, () => ({ op: 'txn', body }));
-  },
+/** These clients send transactions with a condition on 9,000 keys, 1,000 at a time. */
+export const wideTransactions: Kind = async (context) => {
+  await fill(context);
+  const body = encodeTransaction({
+    if: [{ range: RANGE, aspect: 'version', relation: 'greater', operand: 0 }],
+    then: [{ do: 'add', key: Buffer.from('greedy/wide'), amount: 1 }],
+    else: [],
+  });
+  await flood(context, { connections: 2, inFlight: 500 }, () => ({ op: 'txn', body }));
 };
 
-export const lateWatchers: Kind = {
-  does: 'watch keys from 9,000 revisions ago, 400 at a time',
-  run: async (context) => {
-    const since = Math.max(1, (await fill(context)) - KEYS);
-    await flood(context, { connections: 2, inFlight: 200 }, (): Request => {
-      const range = { key: Buffer.from(`greedy/range/${context.random.below(KEYS)}`), end: null };
-      return { op: 'watch', body: encodeWatch({ range, since, waitMs: 100, previous: false, only: 'all' }) };
-    });
-  },
+/** These clients watch keys from 9,000 revisions ago, 400 at a time. */
+export const lateWatchers: Kind = async (context) => {
+  const since = Math.max(1, (await fill(context)) - KEYS);
+  await flood(context, { connections: 2, inFlight: 200 }, (): Request => {
+    const range = { key: Buffer.from(`greedy/range/${context.random.below(KEYS)}`), end: null };
+    return { op: 'watch', body: encodeWatch({ range, since, waitMs: 100, previous: false, only: 'all' }) };
+  });
 };
