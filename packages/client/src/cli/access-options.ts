@@ -24,15 +24,19 @@ export function textIn(env: CliIo['env'], name: string): string | undefined {
  * Reads certificates and credentials from flags and environment, and prompts for a missing
  * password.
  */
-export async function accessOf({ tlsDir, user }: AccessFlags, io: CliIo): Promise<AccessOptions> {
+export async function accessOf({ tlsDir, user: flag }: AccessFlags, io: CliIo): Promise<AccessOptions> {
   const tls = tlsDir === undefined ? {} : { tls: readTls(tlsDir) };
-  if (user !== undefined) {
-    const password =
-      textIn(io.env, 'SEAWORTHY_PASSWORD') ?? (await promptPassword(io, `password of ${user}: `));
-    return { ...tls, user, password };
-  }
-  const token = textIn(io.env, 'SEAWORTHY_TOKEN');
-  return token === undefined ? tls : { ...tls, token };
+  const user = flag ?? textIn(io.env, 'SEAWORTHY_USER');
+  const token = flag === undefined ? textIn(io.env, 'SEAWORTHY_TOKEN') : undefined;
+  if (user === undefined) return token === undefined ? tls : { ...tls, token };
+  // Either choice could give the command more rights than its caller intends.
+  if (token !== undefined)
+    throw new UsageError(
+      'SEAWORTHY_USER and SEAWORTHY_TOKEN are both set; unset one of them, or pass --user',
+    );
+  const password =
+    textIn(io.env, 'SEAWORTHY_PASSWORD') ?? (await promptPassword(io, `password of ${user}: `));
+  return { ...tls, user, password };
 }
 
 export function readTls(directory: string): ClientOptions['tls'] {

@@ -137,7 +137,6 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     .option(
       '--user <name>',
       'your user name, if access control is on; also SEAWORTHY_USER. The password is read from SEAWORTHY_PASSWORD, or prompted for. To use a token instead, set SEAWORTHY_TOKEN',
-      textIn(io.env, 'SEAWORTHY_USER'),
     )
     .option('--json', 'print JSON, one object per line')
     .addHelpText(

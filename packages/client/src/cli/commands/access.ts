@@ -97,7 +97,11 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
           ? await context.newPassword(name)
           : undefined;
     await access.setUser(name, { ...callOptions(context), password, roles });
-    context.printer().result(`set the user ${name}`, { name, ...(roles === undefined ? {} : { roles }) });
+    const text =
+      password === undefined
+        ? `set the roles of the user ${name}; the password is unchanged, unless you add --password`
+        : `set the user ${name}`;
+    context.printer().result(text, { name, ...(roles === undefined ? {} : { roles }) });
   };
 }
 
