@@ -165,7 +165,7 @@ export function memoryWarnings(configuration: Configuration): readonly Mistake[]
   if (memoryBytes === undefined) return [];
   if (memoryBytes <= RUNTIME_BYTES)
     return [
-      `memory-bytes: ${memoryBytes} bytes is too little, because the server needs about ${RUNTIME_BYTES} bytes without any data. Backups and long reads may fail: raise --memory-bytes or the limit of the container`,
+      `memory-bytes: ${memoryBytes} bytes leaves no room for data, because the empty server needs about ${RUNTIME_BYTES} bytes. Backups and long reads may fail: raise --memory-bytes or the limit of the container`,
     ];
   const why = whyNotFitting(stateMemoryOf(memoryBytes, configuration), settings);
   return why === null ? [] : [why];

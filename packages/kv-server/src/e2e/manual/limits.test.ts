@@ -65,7 +65,7 @@ const LIMITS: Readonly<Record<string, readonly number[] | null>> = {
   'newer versions of keys that a transaction skips to read the past': [MAX_VERSIONS],
   'one revision in a native watch, with previous values': [MAX_REVISION_BYTES],
   'compacted changes that a node keeps for its open watches': [MAX_WATCH_HISTORY_BYTES],
-  'time for which it keeps them for a watch that takes none': [MAX_HOLD_MS],
+  'time for which those changes are kept for a stalled watch': [MAX_HOLD_MS],
   'HTTP and line watches of a node': [MAX_WATCHERS],
   'keys of all watches, beyond 512 bytes for each watch': [],
   'names of open lock and election calls, beyond 256 bytes each': [],
