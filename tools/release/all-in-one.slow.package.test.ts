@@ -165,6 +165,10 @@ describe('the combined package that npm builds when the repository is installed 
       await ask(line);
     for (const line of ['access on', 'access status', 'access off', 'backup backup', 'backup verify backup'])
       await ask(line);
+    await (
+      await client.start('backup archive --continuous', /up to date/)
+    )();
+    expect(await server.run('history archive a')).toMatch(/\ba\s+4$/m);
 
     await stopAlone();
     const list = `n1=127.0.0.1:${peers},n2=127.0.0.1:${second}`;

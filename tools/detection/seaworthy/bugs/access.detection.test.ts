@@ -8,7 +8,7 @@ import { plantBugs } from './plant-bugs.ts';
 const PACKAGES = fileURLToPath(new URL('../../../../packages', import.meta.url));
 
 /** `nx run chaos:bugs` tries all. */
-const CAUGHT_BY = { 'renewal-unchecked': 'rights-kept', 'role-holders-not-restored': 'answer-exact' };
+const CAUGHT_BY = { 'renewal-unchecked': 'rights-kept', 'lease-takes-one-key-more': 'answer-exact' };
 
 it('each property of the access control model catches a planted bug, and raises no alarm without that bug', async () => {
   const bugs = ACCESS_BUGS.filter(({ id }) => id in CAUGHT_BY);

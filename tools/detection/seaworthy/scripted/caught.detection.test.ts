@@ -101,7 +101,7 @@ describe('a run catches', () => {
     const outcome = await runMutant(MUTANTS.unconfirmedReads, PLAYS.isolation);
     expect(outcome.results.verdict).toBe('invalid');
     expect(exitCodeOf(outcome.results.verdict)).toBe(1);
-    expect(named(outcome, KEYS.majority)).toEqual(['put', 'get']);
+    expect(named(outcome, KEYS.majority), outcome.results.reasons.join('\n')).toEqual(['put', 'get']);
     expect(outcome.results.reasons).toContainEqual(expect.stringMatching(/not linearizable: process \d+/));
   });
 

@@ -126,9 +126,10 @@ async function makeStaleLeader(stage: ScriptContext): Promise<string> {
     // A leader that has served a read has committed an entry in its term, so it does not need the other nodes for that
     // step again.
     const leader = await client.perform(() => stage.leader(), get(KEYS.majority));
-    await environment.cut(stage.linksOf(leader));
+    // The clocks are slowed first. A leader that was cut off first could be just about to step down, and do so later.
     await environment.setClock(leader, { offsetMs: 0, rate: 0.01, clocks: 'wall-and-monotonic' });
-    // On a busy machine, the leader can step down before its clocks are slowed.
+    await environment.cut(stage.linksOf(leader));
+    // On a busy machine, the others can depose the slow leader before it is cut off.
     if (await stage.claimsToLead(leader)) return leader;
     await reconnect(stage, leader);
   }
