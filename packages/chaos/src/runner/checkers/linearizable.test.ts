@@ -1,5 +1,5 @@
 import { defineModel, ILLEGAL, kv, queue } from '@seaworthy/porcupine';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
 import type { HistoryEvent } from '../history/event.ts';
 import type { Check, CheckerResult } from './checker.ts';
@@ -41,6 +41,17 @@ describe('linearizable', () => {
     for (let n = 0; n < 400; n++) perform('put', `k${n}`, n);
     perform('get', 'k0', null, read);
     expect(check.finish()).toMatchObject({ verdict, counts: { operations: 401 } });
+  });
+
+  it('keeps reporting violations at once on a busy machine, where the check mostly waits for a processor', () => {
+    let now = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (now += 1000));
+    onTestFinished(() => clock.mockRestore());
+    const check = linearizable(kv).start();
+    const perform = performer(check);
+    for (let n = 0; n < 10; n++) perform('put', 'k', n);
+    perform('get', 'k', null, 0);
+    expect(check.isViolated?.()).toBe(true);
   });
 
   it('lists the earliest violation first', () => {

@@ -37,7 +37,10 @@ export interface LinearizableOptions {
 
 /** If a history cannot be streamed, at most this many windows of it are held in memory. */
 const MAX_WINDOWS = 5;
-/** Streaming is abandoned if it takes longer than `baseMs` plus `perEventMs` for each event. */
+/**
+ * Streaming is abandoned if it takes more processor time than `baseMs` plus `perEventMs` for each event. Elapsed time
+ * would depend on how busy the nodes keep the machine.
+ */
 const STREAM_BUDGET = { baseMs: 3000, perEventMs: 0.25 };
 /** The streaming checker starts half a window late. To catch up, it processes this many events for each new event. */
 const CATCH_UP = 4;
@@ -153,7 +156,7 @@ class LinearizabilityCheck implements Check {
 
   #feed(most: number): void {
     for (let fed = 0; fed < most && this.#stream !== undefined && this.#taken < this.#window.length; fed++) {
-      const start = performance.now();
+      const start = process.threadCpuUsage();
       try {
         this.#stream.add(this.#window[this.#taken++]);
       } catch (error) {
@@ -163,7 +166,8 @@ class LinearizabilityCheck implements Check {
           throw error;
         this.#stream = undefined;
       }
-      this.#streamMs += performance.now() - start;
+      const { user, system } = process.threadCpuUsage(start);
+      this.#streamMs += (user + system) / 1000;
       const budgetMs = STREAM_BUDGET.baseMs + STREAM_BUDGET.perEventMs * this.#taken;
       if (!this.#hasDroppedStart && this.#streamMs > budgetMs) this.#stream = undefined;
     }
