@@ -26,7 +26,9 @@ import {
 import WebSocket from 'ws';
 
 const HOST = '127.0.0.1';
-const BUSY = /^HTTP\/1.1 (429|503)/;
+/** Matches the beginning of a refusal in HTTP, or in the JSON of the other protocols. */
+const BUSY = /^HTTP\/1.1 (429|503)|"code":"busy"/;
+const REFUSAL_BYTES = 512;
 const RETRY_MS = 500;
 const bytesOf = (text) => Buffer.from(text);
 const base64 = (text) => bytesOf(text).toString('base64');
@@ -39,6 +41,7 @@ class Connection {
   /** Whether the connection can have several watches. */
   isMultiplexed = true;
   #socket;
+  #retry = null;
 
   constructor(socket) {
     this.#socket = socket
@@ -46,7 +49,16 @@ class Connection {
       .on('close', () => (this.failure ??= 'the connection was closed'));
   }
 
-  count = (data) => (this.bytes += data.length);
+  count = (data) => {
+    this.bytes += data.length;
+    if (this.#retry !== null && BUSY.test(data.toString('latin1', 0, REFUSAL_BYTES))) this.#retry();
+  };
+
+  /** Repeats a request until it is served. A node that is short of memory may refuse a request with a long answer. */
+  insist(send) {
+    this.#retry = () => setTimeout(send, RETRY_MS);
+    send();
+  }
 
   stopReading() {
     this.#socket.pause();
@@ -93,7 +105,8 @@ class Native extends Connection {
   list(prefix) {
     const range = { key: bytesOf(prefix), end: bytesOf(endOf(prefix)) };
     const then = [{ do: 'get', range, limit: 0, revision: 0, reverse: false, want: 'values' }];
-    this.#send({ op: 'query', body: encodeTransaction({ if: [], then, else: [] }), serializable: false });
+    const body = encodeTransaction({ if: [], then, else: [] });
+    this.insist(() => this.#send({ op: 'query', body, serializable: false }));
   }
 
   mismatch(key) {
@@ -178,9 +191,7 @@ export class Grpc extends Connection {
 class Text extends Connection {
   constructor(socket) {
     super(socket);
-    socket
-      .on('data', this.count)
-      .on('data', (data) => BUSY.test(data.toString('latin1', 0, 12)) && this.onBusy?.());
+    socket.on('data', this.count);
     this.write = (text) => socket.write(text);
   }
 
@@ -195,12 +206,6 @@ class Text extends Connection {
     const head = `${json === undefined ? 'GET' : 'POST'} ${path} HTTP/1.1\r\nhost: ${HOST}\r\n`;
     this.write(`${head}content-type: application/json\r\ncontent-length: ${body.length}\r\n\r\n${body}`);
   }
-
-  /** Repeats a request until it is served. A node that is short of memory may refuse a request with a long answer. */
-  insist(path, json) {
-    this.onBusy = () => setTimeout(() => this.request(path, json), RETRY_MS);
-    this.request(path, json);
-  }
 }
 
 class Http extends Text {
@@ -208,7 +213,7 @@ class Http extends Text {
   static open = async (server) => new Http(await openSocket(server, server.port)).kept();
   watch = (prefix, since) => this.request(`/v1/watch?prefix=${prefix}${since ? `&since=${since}` : ''}`);
   get = (key) => this.request(`/v1/kv/${key}`);
-  list = (prefix) => this.insist(`/v1/kv?prefix=${prefix}`);
+  list = (prefix) => this.insist(() => this.request(`/v1/kv?prefix=${prefix}`));
   mismatch = (key) => this.request(`/v1/kv/${key}/cas`, { expected: 'x', value: 'y' });
 }
 
@@ -221,7 +226,7 @@ class Gateway extends Text {
       create_request: { ...this.#range(prefix), start_revision: etcdRevision(since) },
     });
   get = (key) => this.request('/v3/kv/range', { key: base64(key) });
-  list = (prefix) => this.insist('/v3/kv/range', this.#range(prefix));
+  list = (prefix) => this.insist(() => this.request('/v3/kv/range', this.#range(prefix)));
   mismatch = (key) =>
     this.request('/v3/kv/txn', {
       compare: [{ key: base64(key), target: 'VALUE', value: base64('x') }],
@@ -235,7 +240,7 @@ class Lines extends Text {
   #line = (request) => this.write(`${JSON.stringify(request)}\n`);
   watch = (prefix, since) => this.#line({ op: 'watch', prefix, since });
   get = (key) => this.#line({ op: 'get', key });
-  list = (prefix) => this.#line({ op: 'list', prefix });
+  list = (prefix) => this.insist(() => this.#line({ op: 'list', prefix }));
   mismatch = (key) => this.#line({ op: 'cas', key, expected: 'x', value: 'y' });
 }
 

@@ -106,7 +106,8 @@ async function watchOneKey({ open, between, name, metric }) {
 async function untilServed(connections, bytes = VALUE.length) {
   const isServed = (one) => one.bytes >= bytes;
   const isOver = () => connections.every((one) => isServed(one) || one.failure !== null) || undefined;
-  await until(`${bytes} bytes to reach every client`, isOver, { timeoutMs: TIMEOUT_MS });
+  const details = () => `bytes so far: ${connections.map((one) => one.bytes).join(' ')}`;
+  await until(`${bytes} bytes to reach every client`, isOver, { timeoutMs: TIMEOUT_MS, details });
   const failures = connections.filter((one) => !isServed(one)).map(({ failure }) => failure);
   assert.deepEqual(failures, [], 'clients that read were dropped');
   return `all ${connections.length} clients got ${inMib(bytes)}`;
