@@ -34,6 +34,7 @@ export class AssertionWatch {
         ...(environment.otherServices ?? []),
       ],
       logFile: (node: string) => environment.logFile(node),
+      logStart: (node: string) => environment.logStart?.(node),
       timeOf,
     };
     const { logs } = environment.system;
@@ -42,7 +43,7 @@ export class AssertionWatch {
     this.#logs = logs && new LogSearch(logs, source, report);
   }
 
-  /** Searches the logs as they grow, so that a run can stop at a violation. */
+  /** Searches the logs as they grow, so that a run can stop at a violation. Call it once the environment has started. */
   follow(): void {
     const logs = this.#logs;
     if (logs === undefined || !this.#areLogsLive) return;

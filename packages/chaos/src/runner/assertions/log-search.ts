@@ -26,6 +26,8 @@ export interface LogSource {
   /** Nodes may be added during a run. */
   nodes(): readonly string[];
   logFile(node: string): string;
+  /** The offset before which the node's log is not searched. */
+  logStart?(node: string): number | undefined;
   /** When the byte at this offset of the node's log arrived, if that is known. */
   timeOf(node: string, offset: number): number | undefined;
 }
@@ -93,6 +95,7 @@ export class LogSearch {
   }
 
   #match(node: string, { text, offset }: Line): void {
+    if (offset < (this.#source.logStart?.(node) ?? 0)) return;
     const plain = text.includes('\u001B') ? stripVTControlCharacters(text) : text;
     const line = plain.endsWith('\r') ? plain.slice(0, -1) : plain;
     const loss = readIncomplete(line);

@@ -1,6 +1,8 @@
 // What the built-in environments have in common. A subclass says how its nodes start and stop, which network joins
 // them, and how their clocks are set. This class cleans up after a failed start, stops only once, and passes each fault
 // on to a node, to the network or to the clocks.
+import { stat } from 'node:fs/promises';
+
 import { ChaosError } from '../../errors.ts';
 import { keepAlive } from '../../util/keep-alive.ts';
 import { HOST_CLOCK } from './controls/clock/clock-control.ts';
@@ -40,6 +42,7 @@ export abstract class BaseEnvironment<Node extends EnvironmentNode> {
   protected readonly exits: ExitReporter = new ExitReporter();
   protected readonly sdkOutput: SdkOutput = new SdkOutput();
   readonly #stopped = new AbortController();
+  readonly #logStarts = new Map<string, number>();
   #stopping: Promise<void> | undefined;
   #allowExit: (() => void) | undefined;
 
@@ -130,6 +133,17 @@ export abstract class BaseEnvironment<Node extends EnvironmentNode> {
 
   logFile(id: string): string {
     return this.node(id).logFile;
+  }
+
+  logStart(id: string): number {
+    return this.#logStarts.get(id) ?? 0;
+  }
+
+  /** Gives up a start that has not worked with the node's clock, and starts the node again. */
+  protected async relaunch(id: string): Promise<void> {
+    await this.kill(id);
+    this.#logStarts.set(id, (await stat(this.logFile(id))).size);
+    await this.restart(id);
   }
 
   async setClock(id: string, setting: ClockSetting): Promise<void> {

@@ -353,6 +353,11 @@ export interface Environment {
   setDisk?(node: string, fault: DiskFault | null): Promise<void>;
   /** The log file of each node, complete once `stop` has resolved. */
   logFile(node: string): string;
+  /**
+   * @internal The offset in the node's log at which its evidence begins. Earlier output is from a start that the
+   * environment has given up, because the node did not work with its clock.
+   */
+  logStart?(node: string): number;
   /** @internal Once `stop` has resolved: the services that are not nodes, which have a {@link logFile} too. */
   readonly otherServices?: readonly string[];
   /** @internal What a node or service has printed so far. Missing where its log file is always up to date. */

@@ -129,7 +129,7 @@ export class AidErrors {
    */
   #evidenceOf(environment: Environment, view: RunView, neverUp: readonly string[]): Evidence[] {
     const { startFailure } = this;
-    const logs = environment.nodes.map(({ id }) => withoutWarnings(readEnd(environment.logFile(id), 0)));
+    const logs = environment.nodes.map(({ id }) => withoutWarnings(logOf(id, environment)));
     const ofThreads = logs.flatMap((log) => log.match(THREAD_END) ?? []);
     if (startFailure !== undefined) return [[[errorOfStart(startFailure), ...ofThreads], 'any violation']];
     const { service, succeeded, phases } = view;
@@ -145,6 +145,10 @@ export class AidErrors {
       [[...lasting, ...ofAbsent], 'an outage'],
     ];
   }
+}
+
+function logOf(node: string, environment: Environment): string {
+  return readEnd(environment.logFile(node), environment.logStart?.(node) ?? 0);
 }
 
 /** The line with the error, from the first of these texts that has one. */
@@ -182,7 +186,7 @@ function errorOfStart(failure: unknown): string {
 }
 
 function fatalErrorOf(crash: Crash, view: RunView, environment: Environment): string {
-  const context = contextOf(crash, view, readEnd(environment.logFile(crash.node), 0));
+  const context = contextOf(crash, view, logOf(crash.node, environment));
   return withError(crash.log, 2)
     .filter((line) => !isOfDisk(line) || isFatalLine(line, crash.log, context))
     .join('\n');

@@ -317,7 +317,7 @@ export class Run {
 
   async #setUp(): Promise<void> {
     const environment = this.#environment;
-    const { policy } = this.#parts;
+    const { policy, observer, folder } = this.#parts;
     const run = describeRun(this.#experiment, environment, this.#workload, this.#startTimeoutMs, policy);
     this.#phase('set-up', 'starting the nodes', { run });
     environment.relay?.observe({
@@ -327,13 +327,13 @@ export class Run {
     });
     await this.faults.preflight();
     await unlessAborted(environment.start(), this.#interrupted);
+    this.#assertions.follow();
     this.faults.upgrade?.noteVersions();
     this.awaits('the nodes to answer');
     await this.#network.open();
     await formCluster(environment, this.#startTimeoutMs, this.#interrupted);
     this.monitor.start();
-    if (this.#parts.observer !== undefined)
-      this.#stopObserver = this.#parts.observer(environment, this.recorder, this.#parts.folder);
+    if (observer !== undefined) this.#stopObserver = observer(environment, this.recorder, folder);
     const absent = await awaitSystem(environment, {
       monitor: this.monitor,
       progress: this.#progress,

@@ -277,7 +277,7 @@ class LocalEnvironment extends BaseEnvironment<LocalNode> implements Environment
     const access = {
       host: (node: string) => this.node(node).host,
       listens: (node: string) => this.listens(node),
-      relaunch: (node: string) => this.kill(node).then(() => this.restart(node)),
+      relaunch: (node: string) => this.relaunch(node),
       askClock: (node: string) => askClock(options.system, this.network.address(node)),
       clockFile: (node: string) => this.node(node).clockFile,
       logFile: (node: string) => this.logFile(node),

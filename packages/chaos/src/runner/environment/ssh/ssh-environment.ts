@@ -96,7 +96,7 @@ class SshEnvironment extends BaseEnvironment<SshNode> implements Environment {
     this.clocks = new NativeClocks(options, {
       host: (id) => this.node(id).host,
       listens: (id) => this.listens(id),
-      relaunch: (id) => this.kill(id).then(() => this.restart(id)),
+      relaunch: (id) => this.relaunch(id),
       askClock: (id) => askClock(system, this.#addressOf(this.node(id))),
     });
     const { network, disks, clocks, monotonic, exits, stopped } = this;

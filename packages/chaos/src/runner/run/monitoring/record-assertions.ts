@@ -10,11 +10,9 @@ export function recordAssertions(
   recorder: Recorder,
   folder: RunFolder,
 ): AssertionWatch {
-  const watch = new AssertionWatch(
+  return new AssertionWatch(
     environment,
     (failure) => recorder.note(failure),
     (node, offset) => timeOfOffset(folder.logFile(node), offset),
   );
-  watch.follow();
-  return watch;
 }

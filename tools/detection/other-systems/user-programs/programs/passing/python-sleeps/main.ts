@@ -10,6 +10,7 @@ await defineTest({
   system: defineSystem({
     name: 'python',
     ports: { http: 8080 },
+    logs: { never: ['Errno 22'] },
     command: ({ host, ports }) => ['sh', resolve('start.sh'), host, String(ports.http)],
   }),
   client: ({ url }) => ({

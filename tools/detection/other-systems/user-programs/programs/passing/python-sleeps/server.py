@@ -46,5 +46,12 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps(sets.get(key, [])).encode())
 
 
+def tick():
+    """Sleeps before the runner can know that this program needs another clock library."""
+    while True:
+        time.sleep(0.05)
+
+
+threading.Thread(target=tick, daemon=True).start()
 threading.Thread(target=commit, daemon=True).start()
 ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Handler).serve_forever()
