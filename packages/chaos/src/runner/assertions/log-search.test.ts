@@ -11,12 +11,20 @@ import type { LogPatterns } from '../environment/logs/log-patterns.ts';
 import type { FailedAssertion } from './findings.ts';
 import { LogSearch } from './log-search.ts';
 
-function searching(patterns: LogPatterns): { search: LogSearch; file: string; failures: FailedAssertion[] } {
+function searching(
+  patterns: LogPatterns,
+  logStart = 0,
+): { search: LogSearch; file: string; failures: FailedAssertion[] } {
   const folder = mkdtempSync(join(tmpdir(), 'seaworthy-search-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'n1.log');
   const failures: FailedAssertion[] = [];
-  const source = { nodes: () => ['n1'], logFile: () => file, timeOf: (_: string, offset: number) => offset };
+  const source = {
+    nodes: () => ['n1'],
+    logFile: () => file,
+    logStart: () => logStart,
+    timeOf: (_: string, offset: number) => offset,
+  };
   return { search: new LogSearch(patterns, source, (one) => failures.push(one)), file, failures };
 }
 
@@ -51,6 +59,22 @@ describe('LogSearch', () => {
     await search.advance();
     writeFileSync(file, 'the second start\n');
     expect((await search.finish()).losses).toEqual([expect.stringContaining('the node truncated it')]);
+  });
+
+  it.each([
+    ['dismisses an error of the clock', '', []],
+    ['doubts any other forbidden line', 'Error: no schema\n', [expect.stringContaining('no schema')]],
+  ])('in a start that was given up, %s', async (_, other, losses) => {
+    const first = `${other}Exception in thread Thread-1:
+Traceback (most recent call last):
+  File "server.py", line 9, in tick
+    time.sleep(0.05)
+OSError: [Errno 22] Invalid argument
+`;
+    const { search, file, failures } = searching({ never: [/Error|Exception|Traceback/] }, first.length);
+    writeFileSync(file, `${first}Error: in the second start\n`);
+    expect((await search.finish()).losses).toEqual(losses);
+    expect(failures.flatMap(({ log }) => log)).toEqual(['Error: in the second start']);
   });
 
   it('reports up to three different lines that match one pattern', async () => {

@@ -4,6 +4,7 @@ import { stripVTControlCharacters } from 'node:util';
 import { messageOf } from '../../errors.ts';
 import { definedOf } from '../../util/defined-of.ts';
 import { quote } from '../../util/quote.ts';
+import { withoutClockErrors } from '../environment/controls/clock/clock-errors.ts';
 import { isEmptiedLine } from '../environment/emptied.ts';
 import { LineReader, type Line } from '../environment/logs/line-reader.ts';
 import { readIncomplete } from '../environment/logs/log-ends.ts';
@@ -26,7 +27,7 @@ export interface LogSource {
   /** Nodes may be added during a run. */
   nodes(): readonly string[];
   logFile(node: string): string;
-  /** The offset before which the node's log is not searched. */
+  /** Output before this offset is from a start that was given up, because the node did not work with its clock. */
   logStart?(node: string): number | undefined;
   /** When the byte at this offset of the node's log arrived, if that is known. */
   timeOf(node: string, offset: number): number | undefined;
@@ -44,6 +45,8 @@ export class LogSearch {
   readonly #readers = new Map<string, LineReader>();
   /** By node: why its log may lack lines. */
   readonly #losses = new Map<string, string>();
+  /** By node: the lines of the starts that were given up. */
+  readonly #givenUp = new Map<string, string[]>();
 
   constructor(patterns: LogPatterns, source: LogSource, onFailure: (failure: FailedAssertion) => void) {
     const { never = [], sometimes = [] } = patterns;
@@ -75,8 +78,23 @@ export class LogSearch {
       met: this.#expected - this.#unseen.size,
       unmet: [...this.#unseen].map(({ name }) => `no node logged ${name}`),
       // A lost line can hide only a violation. An expected line that is lost is listed as untested.
-      losses: this.#never.length > 0 ? losses : [],
+      losses: this.#never.length > 0 ? [...losses, ...this.#doubts()] : [],
     };
+  }
+
+  /**
+   * A forbidden line from a start that was given up may be the clock's doing, so it proves no violation. But a later start
+   * may never repeat it, so only a known error of the clock can be dismissed.
+   */
+  #doubts(): string[] {
+    return [...this.#givenUp].flatMap(([node, all]) => {
+      const lines = withoutClockErrors(all.join('\n')).split('\n');
+      return this.#never.flatMap((pattern) => {
+        const line = lines.find((one) => one !== '' && pattern.find(one) >= 0);
+        if (line === undefined) return [];
+        return `${node} logged ${quote(line)}, which matches ${pattern.name}, in a start that the runner gave up because the node did not work with its clock (test without clock faults to judge that line)`;
+      });
+    });
   }
 
   async #read(node: string): Promise<void> {
@@ -95,12 +113,13 @@ export class LogSearch {
   }
 
   #match(node: string, { text, offset }: Line): void {
-    if (offset < (this.#source.logStart?.(node) ?? 0)) return;
     const plain = text.includes('\u001B') ? stripVTControlCharacters(text) : text;
     const line = plain.endsWith('\r') ? plain.slice(0, -1) : plain;
     const loss = readIncomplete(line);
     if (loss !== undefined) return void this.#losses.set(node, loss);
     if (isEmptiedLine(line)) return;
+    if (offset < (this.#source.logStart?.(node) ?? 0))
+      return void this.#givenUp.getOrInsert(node, []).push(line);
     for (const pattern of this.#unseen) if (pattern.find(line) >= 0) this.#unseen.delete(pattern);
     for (const pattern of this.#never) {
       const position = pattern.find(line);

@@ -1,8 +1,9 @@
 // Recognizes the errors that only the runner's disk or clock causes. A program may log such an error and continue. So
 // the error counts only if it has ended a process or a thread, or if operations kept failing with it.
 import { ChaosError, messageOf } from '../../errors.ts';
+import { OF_CLOCK } from '../environment/controls/clock/clock-errors.ts';
 import type { Aid, Environment } from '../environment/environment.ts';
-import { readEnd, readLastLines, withError } from '../environment/process/exits/log-tail.ts';
+import { lastLines, readEnd, withError } from '../environment/process/exits/log-tail.ts';
 import type { Assumption } from '../history/assumption.ts';
 import { restartsNodes } from '../history/effects.ts';
 import { effectsOf, hasEffect } from '../history/fault-record.ts';
@@ -15,12 +16,6 @@ import { isFatalLine, isWarning, type ExitContext } from './fatal-line.ts';
 
 const OTHER_DEVICE = /\b(?:EXDEV|AtomicMoveNotSupportedException)\b|cross-device link/i;
 const NO_SPACE = /\bENOSPC\b|no space left on device/i;
-/**
- * libfaketime makes a deadline of the monotonic clock invalid, as in `clock_nanosleep` and Python's sleep. A child process
- * with Node.js's permission model inherits the runner's clock module, but may not read it.
- */
-const OF_CLOCK =
-  /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|clock_nanosleep\b.*(?:Invalid argument|EINVAL)|resource: '.*wall-clock-shim\.cjs'/;
 
 const ERRORS: readonly (readonly [Aid, RegExp])[] = [
   ['disk', OTHER_DEVICE],
@@ -139,7 +134,7 @@ export class AidErrors {
       return [[[...lasting, ...logs], 'any violation']];
     const crash = findCrashes(view).find(({ isAtStart }) => !isAtStart);
     if (crash !== undefined) return [[[fatalErrorOf(crash, view, environment)], 'an outage']];
-    const ofAbsent = neverUp.map((node) => errorIn(readLastLines(environment.logFile(node))));
+    const ofAbsent = neverUp.map((node) => errorIn(lastLines(logOf(node, environment))));
     return [
       [ofThreads, 'any violation'],
       [[...lasting, ...ofAbsent], 'an outage'],
