@@ -33,15 +33,24 @@ it('the command refuses a user and a token that are both in its environment, unl
   expect((await put('admin', '--user', 'admin')).code).toBe(0);
 });
 
-it('user set says so if it changes only the roles of a user', async () => {
+it('user set refuses input that it would not take as the password', async () => {
   await using cluster = await startTestCluster();
-  const set = async (stdin: string, ...flags: string[]): Promise<string> => {
-    const args = ['user', 'set', 'ada', '--role', 'root', ...flags];
-    return (await run(args, { SEAWORTHY_ENDPOINTS: cluster.endpoints.join() }, stdin)).output;
-  };
-  expect(await set('first password')).toBe('set the user ada\n');
-  expect(await set('second password')).toBe(
-    'set the roles of the user ada; the password is unchanged, unless you add --password\n',
-  );
-  expect(await set('second password', '--password')).toBe('set the user ada\n');
+  const env = { SEAWORTHY_ENDPOINTS: cluster.endpoints.join() };
+  const set = (input: string, ...flags: string[]) => run(['user', 'set', 'ada', ...flags], env, input);
+  const roles = async () => (await cluster.client.access.users())[0]?.roles;
+  expect((await set('first password', '--role', 'root')).code).toBe(0);
+
+  const refused = await set('second password', '--no-roles');
+  expect(refused.code).toBe(2);
+  expect(refused.output).toContain('add --password');
+  expect(await roles()).toEqual(['root']);
+
+  expect(await set('', '--no-roles')).toEqual({ code: 0, output: 'set the roles of the user ada\n' });
+  expect(await roles()).toEqual([]);
+  expect((await set('second password', '--no-roles', '--password')).output).toBe('set the user ada\n');
+
+  const args = [CLIENT, 'user', 'set', 'ada', '--role', 'root'];
+  const withOpenInput = new TestProcess(process.execPath, args, { env, stdio: 'pipe' });
+  expect(await withOpenInput.exited()).toBe(0);
+  expect(await roles()).toEqual(['root']);
 });

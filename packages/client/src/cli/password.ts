@@ -1,3 +1,4 @@
+import { addAbortSignal } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 
 import { toUtf8 } from '../text/to-utf8.ts';
@@ -5,6 +6,9 @@ import { checkDecoded } from './input/text-input.ts';
 import { readAll, UsageError, type CliIo } from './io.ts';
 
 const [ENTER, RETURN, CTRL_C, CTRL_D, BACKSPACE, DELETE] = ['\n', '\r', '\u0003', '\u0004', '\b', '\u007f'];
+
+/** A program that starts the command may keep its input open, and never write to it. */
+const INPUT_WAIT_MS = 1000;
 
 interface Terminal {
   readonly isTTY?: boolean;
@@ -20,6 +24,14 @@ export async function newPassword(io: CliIo, user: string): Promise<string> {
   const first = await promptPassword(io, `new password of ${user}: `);
   if ((await promptPassword(io, 'again: ')) === first) return first;
   throw new UsageError('the two passwords differ');
+}
+
+/** Whether a pipe or a file offers data on standard input, which cannot be read afterwards. */
+export async function hasInput({ stdin }: CliIo): Promise<boolean> {
+  if (stdin.isTTY === true) return false;
+  return await addAbortSignal(AbortSignal.timeout(INPUT_WAIT_MS), stdin)
+    .some(() => true)
+    .catch(() => false);
 }
 
 /** Prompts for a password on the terminal, without echo. */

@@ -1,5 +1,6 @@
 import { Option, type Command } from 'commander';
 import type { AccessRight, AccessStatus, Permission } from '../../admin/access-control.ts';
+import { UsageError } from '../io.ts';
 import { table } from '../output/table.ts';
 import { formatDuration, timeParser } from '../times.ts';
 import { callOptions, type CommandContext } from '../context.ts';
@@ -96,11 +97,13 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
         : passwordFlag === true || isNew || roles === undefined
           ? await context.newPassword(name)
           : undefined;
+    // The input may be a new password, or the rest of a list that a shell's loop is reading.
+    if (password === undefined && (await context.hasInput?.()) === true)
+      throw new UsageError(
+        `the user ${name} exists, so nothing was changed: add --password to take a new password from standard input, or </dev/null to change only the roles`,
+      );
     await access.setUser(name, { ...callOptions(context), password, roles });
-    const text =
-      password === undefined
-        ? `set the roles of the user ${name}; the password is unchanged, unless you add --password`
-        : `set the user ${name}`;
+    const text = password === undefined ? `set the roles of the user ${name}` : `set the user ${name}`;
     context.printer().result(text, { name, ...(roles === undefined ? {} : { roles }) });
   };
 }
