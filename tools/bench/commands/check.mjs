@@ -32,18 +32,12 @@ const { values: flags } = parseArgs({
     only: { type: 'string', multiple: true },
     short: { type: 'boolean', default: false },
     dir: { type: 'string' },
-    // Still accepted, for scripts that pass them.
-    store: { type: 'boolean' },
-    etcd: { type: 'string' },
   },
 });
 const parts = chosen('--only', flags.only, PARTS);
 const tolerance = Number(flags.tolerance);
 if (!(tolerance > 0 && tolerance < 1))
   throw new RangeError(`--tolerance: expected a number above 0 and below 1, got ${flags.tolerance}`);
-for (const flag of ['store', 'etcd'])
-  if (flags[flag] !== undefined)
-    console.warn(`--${flag} has no effect: the check compares with the last release`);
 
 await withWorkplace(flags.dir, async (workplace) => {
   const against = flags.against ?? buildLastRelease(workplace.directory);
