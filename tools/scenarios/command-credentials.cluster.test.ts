@@ -45,7 +45,10 @@ it('user set refuses input that it would not take as the password', async () => 
   expect(refused.output).toContain('add --password');
   expect(await roles()).toEqual(['root']);
 
-  expect(await set('', '--no-roles')).toEqual({ code: 0, output: 'set the roles of the user ada\n' });
+  expect(await set('', '--no-roles')).toEqual({
+    code: 0,
+    output: 'set the roles of the user ada; the password is unchanged\n',
+  });
   expect(await roles()).toEqual([]);
   expect((await set('second password', '--no-roles', '--password')).output).toBe('set the user ada\n');
 

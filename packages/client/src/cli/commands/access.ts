@@ -103,7 +103,10 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
         `the user ${name} exists, so nothing was changed: add --password to take a new password from standard input, or </dev/null to change only the roles`,
       );
     await access.setUser(name, { ...callOptions(context), password, roles });
-    const text = password === undefined ? `set the roles of the user ${name}` : `set the user ${name}`;
+    const text =
+      password === undefined
+        ? `set the roles of the user ${name}; the password is unchanged`
+        : `set the user ${name}`;
     context.printer().result(text, { name, ...(roles === undefined ? {} : { roles }) });
   };
 }
