@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 
 import { logIndex, term } from '../../../raft/types.ts';
 import type { TransportFaultCase, TransportFaultHarness } from './harness.ts';
@@ -17,12 +19,18 @@ import {
 } from './support.ts';
 
 const MEGABYTE = 1024 * 1024;
-/**
- * The most memory that a transport may keep for messages that it cannot send. The measurement is rough, because it
- * includes uncollected garbage.
- */
+/** The most memory that a transport may keep for messages that it cannot send. */
 const MAX_KEPT_BYTES = 128 * MEGABYTE;
 const SENT_MEGABYTES = 512;
+
+/** A process with a large heap may leave hundreds of megabytes of garbage uncollected, so this collects it first. */
+function keptBytes(): number {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  setFlagsFromString('--no-expose-gc');
+  collect();
+  return process.memoryUsage().arrayBuffers;
+}
 
 /** Cases for a network that silently drops all traffic. */
 export const networkFaultCases: readonly TransportFaultCase[] = [
@@ -51,15 +59,15 @@ export const networkFaultCases: readonly TransportFaultCase[] = [
     async run(harness: TransportFaultHarness): Promise<void> {
       const [a] = await connectedPair(harness);
       harness.isolate(B);
-      const before = process.memoryUsage().arrayBuffers;
+      const before = keptBytes();
       let least = Infinity;
       for (let sent = 0; sent < SENT_MEGABYTES; sent += 16) {
         for (let n = 0; n < 16; n++) sendMegabyte(a);
         let looks = 0;
         await harness.eventually(() => ++looks > 3, 'a few turns');
-        // Each sample may include uncollected garbage, so the smallest sample is the best estimate of the memory that
-        // is kept.
-        if (sent >= SENT_MEGABYTES / 2) least = Math.min(least, process.memoryUsage().arrayBuffers - before);
+        // V8 frees collected buffers in the background, so a sample may still be too large.
+        if (sent >= SENT_MEGABYTES / 2 && least >= MAX_KEPT_BYTES)
+          least = Math.min(least, keptBytes() - before);
       }
       const kept = Math.round(least / MEGABYTE);
       assert.ok(
