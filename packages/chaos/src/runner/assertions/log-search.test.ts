@@ -62,12 +62,13 @@ describe('LogSearch', () => {
   });
 
   it.each([
-    ['dismisses an error of the clock', '', []],
-    ['doubts any other forbidden line', 'Error: no schema\n', [expect.stringContaining('no schema')]],
-  ])('in a start that was given up, %s', async (_, other, losses) => {
-    const first = `${other}Exception in thread Thread-1:
+    ['dismisses an error of the clock', '', '', []],
+    ['doubts any other forbidden line', 'Error: no schema\n', '', [expect.stringContaining('no schema')]],
+    ['doubts a trace that another line interrupts', '', '    Error: no schema\n', [expect.any(String)]],
+  ])('in a start that was given up, %s', async (_, before, inside, losses) => {
+    const first = `${before}Exception in thread Thread-1:
 Traceback (most recent call last):
-  File "server.py", line 9, in tick
+${inside}  File "server.py", line 9, in tick
     time.sleep(0.05)
 OSError: [Errno 22] Invalid argument
 `;
