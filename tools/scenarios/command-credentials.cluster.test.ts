@@ -52,8 +52,10 @@ it('user set refuses input that it would not take as the password', async () => 
   expect(await roles()).toEqual([]);
   expect((await set('second password', '--no-roles', '--password')).output).toBe('set the user ada\n');
 
+  // A slow password manager may still write to an input that is open and empty.
   const args = [CLIENT, 'user', 'set', 'ada', '--role', 'root'];
   const withOpenInput = new TestProcess(process.execPath, args, { env, stdio: 'pipe' });
-  expect(await withOpenInput.exited()).toBe(0);
-  expect(await roles()).toEqual(['root']);
+  expect(await withOpenInput.exited()).toBe(2);
+  expect(withOpenInput.output).toContain('</dev/null');
+  expect(await roles()).toEqual([]);
 });

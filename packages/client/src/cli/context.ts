@@ -17,8 +17,8 @@ export interface CommandContext {
   readonly stdin: () => Readable;
   /** Reads a new password from the terminal, or else from standard input. */
   readonly newPassword: (user: string) => Promise<string>;
-  /** Whether standard input offers data. Absent in the REPL, whose input is its commands. */
-  readonly hasInput?: () => Promise<boolean>;
+  /** Whether standard input offers data or stays open. Absent in the REPL, whose input is its commands. */
+  readonly mayHaveInput?: () => Promise<boolean>;
   /** Sets the exit code. */
   readonly exit: (code: number) => void;
   /** Aborted when the REPL cancels the command. */

@@ -8,7 +8,7 @@ import { readAll, UsageError, type CliIo } from './io.ts';
 const [ENTER, RETURN, CTRL_C, CTRL_D, BACKSPACE, DELETE] = ['\n', '\r', '\u0003', '\u0004', '\b', '\u007f'];
 
 /** A program that starts the command may keep its input open, and never write to it. */
-const INPUT_WAIT_MS = 1000;
+const INPUT_WAIT_MS = 3000;
 
 interface Terminal {
   readonly isTTY?: boolean;
@@ -26,12 +26,15 @@ export async function newPassword(io: CliIo, user: string): Promise<string> {
   throw new UsageError('the two passwords differ');
 }
 
-/** Whether a pipe or a file offers data on standard input, which cannot be read afterwards. */
-export async function hasInput({ stdin }: CliIo): Promise<boolean> {
+/**
+ * Whether a pipe or a file offers data on standard input, which cannot be read afterwards. An input that stays open may
+ * still get data, so only its end shows that there is none.
+ */
+export async function mayHaveInput({ stdin }: CliIo): Promise<boolean> {
   if (stdin.isTTY === true) return false;
   return await addAbortSignal(AbortSignal.timeout(INPUT_WAIT_MS), stdin)
     .some(() => true)
-    .catch(() => false);
+    .catch(() => true);
 }
 
 /** Prompts for a password on the terminal, without echo. */

@@ -12,7 +12,7 @@ import { checkArguments } from './input/text-input.ts';
 import { EXIT, readAll, UsageError, type CliIo } from './io.ts';
 import { Printer } from './output/printer.ts';
 import { codeOf, newProgram, unknownWord } from './parser.ts';
-import { hasInput, newPassword } from './password.ts';
+import { mayHaveInput, newPassword } from './password.ts';
 import { runRepl } from './repl/repl.ts';
 import { listenToSignals } from './signals.ts';
 import { timeParser } from './times.ts';
@@ -65,7 +65,7 @@ export async function runCli(args: readonly string[], io: CliIo): Promise<number
     readStdin: () => readStdin(io),
     stdin: () => io.stdin,
     newPassword: (user) => newPassword(io, user),
-    hasInput: () => hasInput(io),
+    mayHaveInput: () => mayHaveInput(io),
     exit: (code) => (exitCode = code),
     signal: () => undefined,
     timeoutMs: givenTimeout,

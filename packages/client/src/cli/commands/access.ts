@@ -98,7 +98,7 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
           ? await context.newPassword(name)
           : undefined;
     // The input may be a new password, or the rest of a list that a shell's loop is reading.
-    if (password === undefined && (await context.hasInput?.()) === true)
+    if (password === undefined && (await context.mayHaveInput?.()) === true)
       throw new UsageError(
         `the user ${name} exists, so nothing was changed: add --password to take a new password from standard input, or </dev/null to change only the roles`,
       );
