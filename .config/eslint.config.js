@@ -178,7 +178,7 @@ const portableClient = {
   ignores: [
     ...TESTS,
     'packages/client/src/{cli,bench,backup,text,system/node}/**',
-    'packages/client/src/{cli,util/zod}.ts',
+    'packages/client/src/cli.ts',
     'packages/client/src/admin/backup/!(no-backup).ts',
   ],
   rules: {
