@@ -64,11 +64,14 @@ describe('LogSearch', () => {
   it.each([
     ['dismisses an error of the clock', '', '', []],
     ['doubts any other forbidden line', 'Error: no schema\n', '', [expect.stringContaining('no schema')]],
-    ['doubts a trace that another line interrupts', '', '    Error: no schema\n', [expect.any(String)]],
+    ['doubts a forbidden line inside the trace', '', '    Error: gap\n', [expect.stringContaining('gap')]],
   ])('in a start that was given up, %s', async (_, before, inside, losses) => {
     const first = `${before}Exception in thread Thread-1:
 Traceback (most recent call last):
-${inside}  File "server.py", line 9, in tick
+  File "server.py", line 7, in tick
+    tick(tries - 1)
+${inside}  [Previous line repeated 2 more times]
+  File "server.py", line 9, in tick
     time.sleep(0.05)
 OSError: [Errno 22] Invalid argument
 `;

@@ -7,13 +7,15 @@
 export const OF_CLOCK: RegExp =
   /(?<=sleep\(.*\n(?:[ ~^]*\n)?)OSError: \[Errno 22\]|clock_nanosleep\b.*(?:Invalid argument|EINVAL)|resource: '.*wall-clock-shim\.cjs'/;
 
-/**
- * One of Python's reports of an exception, or else one line. Another thread may log into the middle of a report, so a
- * report has only frames and their source lines.
- */
-const REPORT = /^(?:Exception in thread .*\n)?Traceback.*\n(?: {2}File .*\n(?: {4}.*\n)*)+.*|^.+/gm;
+/** One of Python's reports of an exception, or else one line. */
+const REPORT = /^(?:Exception in thread .*\n)?Traceback.*\n(?:[ \t].*\n)*.*|^.+/gm;
 
-/** The log without those errors and their traces. */
+/** An indented line of a report that is not a frame. It is source code, or what another thread logged meanwhile. */
+const INSIDE_REPORT = /(?<=\n)(?! {2}File ")[ \t].*/g;
+
+/** The log without those errors and their frames. */
 export function withoutClockErrors(log: string): string {
-  return log.replaceAll(REPORT, (report) => (OF_CLOCK.test(report) ? '' : report));
+  return log.replaceAll(REPORT, (report) =>
+    OF_CLOCK.test(report) ? (report.match(INSIDE_REPORT) ?? []).join('\n') : report,
+  );
 }
