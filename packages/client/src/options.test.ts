@@ -23,6 +23,7 @@ describe('an unknown option', () => {
     [{ ifNotExists: true }, 'the nearest is "ifAbsent"'],
     [{ ifAbsent: 'false' }, 'expected ifAbsent to be one of true, false'],
     [{ signal: null }, 'expected signal to be an AbortSignal'],
+    [{ signal: { aborted: false } }, 'expected signal to be an AbortSignal'],
     ['EX', 'expected the options of put to be an object'],
     [null, 'expected the options of put to be an object'],
     [AbortSignal.abort(), 'put has no option'],

@@ -22,7 +22,8 @@ export const ANY: Rule = { expected: 'anything', holds: () => true };
 /** A signal of another realm, or of a polyfill, is no instance of this realm's class. */
 export const SIGNAL: Rule = {
   expected: 'an AbortSignal',
-  holds: (value) => typeof value === 'object' && value !== null && 'aborted' in value,
+  holds: (value) =>
+    typeof value === 'object' && value !== null && 'aborted' in value && 'addEventListener' in value,
 };
 export const FLAG: Rule = oneOf(true, false);
 
