@@ -56,6 +56,13 @@ it('user set refuses input that it would not take as the password', async () => 
   const args = [CLIENT, 'user', 'set', 'ada', '--role', 'root'];
   const withOpenInput = new TestProcess(process.execPath, args, { env, stdio: 'pipe' });
   expect(await withOpenInput.exited()).toBe(2);
-  expect(withOpenInput.output).toContain('</dev/null');
+  expect(withOpenInput.output).toContain('still open');
   expect(await roles()).toEqual([]);
+
+  // `nohup` gives a command such an input, which is open only for writing.
+  const unreadable = new TestProcess('sh', ['-c', '"$@" 0>/dev/null', 'sh', process.execPath, ...args], {
+    env: { ...env, PATH: process.env.PATH },
+  });
+  expect(await unreadable.exited()).toBe(0);
+  expect(await roles()).toEqual(['root']);
 });

@@ -32,9 +32,11 @@ export async function newPassword(io: CliIo, user: string): Promise<string> {
  */
 export async function mayHaveInput({ stdin }: CliIo): Promise<boolean> {
   if (stdin.isTTY === true) return false;
-  return await addAbortSignal(AbortSignal.timeout(INPUT_WAIT_MS), stdin)
+  const waiting = AbortSignal.timeout(INPUT_WAIT_MS);
+  // An input that cannot be read, such as that of `nohup`, has no data.
+  return await addAbortSignal(waiting, stdin)
     .some(() => true)
-    .catch(() => true);
+    .catch(() => waiting.aborted);
 }
 
 /** Prompts for a password on the terminal, without echo. */

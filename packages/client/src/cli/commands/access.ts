@@ -100,7 +100,7 @@ function setUser(context: CommandContext): (name: string, flags: UserFlags) => P
     // The input may be a new password, or the rest of a list that a shell's loop is reading.
     if (password === undefined && (await context.mayHaveInput?.()) === true)
       throw new UsageError(
-        `the user ${name} exists, so nothing was changed: add --password to take a new password from standard input, or </dev/null to change only the roles`,
+        `the user ${name} exists, and standard input has data or is still open, so nothing was changed: add --password to read a new password from it, or close it (</dev/null) to change only the roles`,
       );
     await access.setUser(name, { ...callOptions(context), password, roles });
     const text =
