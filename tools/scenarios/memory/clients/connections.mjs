@@ -26,8 +26,8 @@ import {
 import WebSocket from 'ws';
 
 const HOST = '127.0.0.1';
-/** Matches the beginning of a refusal in HTTP, or in the JSON of the other protocols. */
-const BUSY = /^HTTP\/1.1 (429|503)|"code":"busy"/;
+/** Matches the beginning of a refusal in HTTP, in the JSON of the other protocols, or in a watch stream of etcd's API. */
+const BUSY = /^HTTP\/1.1 (429|503)|"code":"busy"|etcdserver: too many requests/;
 const REFUSAL_BYTES = 512;
 const RETRY_MS = 500;
 const bytesOf = (text) => Buffer.from(text);
@@ -36,7 +36,7 @@ const etcdRevision = (revision) => (revision === undefined ? 0 : revision + 1);
 
 class Connection {
   bytes = 0;
-  /** How the server has closed the connection or failed a stream, if it has. */
+  /** How the server has closed the connection, failed a stream or refused a request, if it has. */
   failure = null;
   /** Whether the connection can have several watches. */
   isMultiplexed = true;
@@ -51,7 +51,10 @@ class Connection {
 
   count = (data) => {
     this.bytes += data.length;
-    if (this.#retry !== null && BUSY.test(data.toString('latin1', 0, REFUSAL_BYTES))) this.#retry();
+    const refusal = BUSY.exec(data.toString('latin1', 0, REFUSAL_BYTES));
+    if (refusal === null) return;
+    if (this.#retry === null) this.failure ??= `refused: ${refusal[0]}`;
+    else this.#retry();
   };
 
   /** Repeats a request until it is served. A node that is short of memory may refuse a request with a long answer. */

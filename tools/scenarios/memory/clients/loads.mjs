@@ -109,7 +109,7 @@ async function untilServed(connections, bytes = VALUE.length) {
   const details = () => `bytes so far: ${connections.map((one) => one.bytes).join(' ')}`;
   await until(`${bytes} bytes to reach every client`, isOver, { timeoutMs: TIMEOUT_MS, details });
   const failures = connections.filter((one) => !isServed(one)).map(({ failure }) => failure);
-  assert.deepEqual(failures, [], 'clients that read were dropped');
+  assert.deepEqual(failures, [], 'clients that read were dropped or refused');
   return `all ${connections.length} clients got ${inMib(bytes)}`;
 }
 

@@ -131,6 +131,24 @@ it('while memory is short, the server returns pages to the kernel whenever its r
   expect([370, 380, 400, 410, 310, 380].map(after)).toEqual([0, 1, 1, 2, 2, 3]);
 });
 
+it("while memory is short, the server trims malloc's heap even if nothing grows", () => {
+  const clock = new VirtualClock();
+  let [resident, trims] = [0, 0];
+  const heap = {
+    resident: () => resident,
+    used: () => 0,
+    collect: () => undefined,
+    trim: () => void trims++,
+  };
+  collectUnderPressure(clock, { limitBytes: 500 * MIB }, heap);
+  const trimsInTenSeconds = (mebibytes: number): number => {
+    [resident, trims] = [mebibytes * MIB, 0];
+    clock.advance(10_000);
+    return trims;
+  };
+  expect([370, 480, 480, 300].map(trimsInTenSeconds)).toEqual([0, 10, 10, 0]);
+});
+
 it('the server collects garbage once a second while it refuses requests for lack of memory', () => {
   const clock = new VirtualClock();
   let [collections, refusals] = [0, 0];

@@ -6,6 +6,7 @@ import { alignedDelay } from '@seaworthy/replica/internal';
 
 import { LEVELS, MAX_GROWTH_BYTES_PER_MS, type Headroom } from '../../admission/headroom.ts';
 import { usedBytes } from '../../util/used-bytes.ts';
+import { pacedTrim, trimMalloc } from './malloc-trim.ts';
 
 /**
  * How much V8 may allocate between two full collections, in percent of the heap that survived the last one.
@@ -151,6 +152,8 @@ export interface Heap {
   readonly collect: () => void;
   /** Returns to the kernel the pages that V8 keeps after a collection, and that buffers cannot use. */
   readonly release?: () => void;
+  /** Returns to the kernel the pages that `malloc` keeps, for example after connections have closed. */
+  readonly trim?: () => void;
   readonly limitGrowth?: (leftBytes: number) => void;
 }
 
@@ -163,6 +166,7 @@ export function heapOf(headroom: Headroom): Heap {
     used: usedBytes,
     collect: collectGarbage,
     release,
+    trim: trimMalloc,
     limitGrowth,
   };
 }
@@ -183,6 +187,7 @@ export function collectUnderPressure(
   let last = { at: -Infinity, refusals: 0 };
   let [kept, before, activeAt, released] = [0, 0, 0, 0];
   let isIdle = false;
+  const trim = pacedTrim(clock, () => heap.trim?.());
   const check = (): void => {
     const resident = heap.resident();
     const { limitBytes } = memory;
@@ -199,6 +204,8 @@ export function collectUnderPressure(
         : Math.max(PRESSURE_CHECK_MS, untilPressureMs);
     cancel = clock.schedule(untilPressureMs > CHECK_MS ? alignedDelay(clock, CHECK_MS) : leastMs, check);
     if (untilPressureMs > 0) return;
+    // No figure shows how much memory `malloc` has free, so trimming cannot wait for a sign that it is worthwhile.
+    if (resident > limitBytes * LEVELS.short.from) trim();
     const used = heap.used();
     // Buffers are freed some time after a collection.
     kept = Math.min(kept, used);
