@@ -3,7 +3,7 @@
 #
 #   docker build -f docker/Dockerfile --target server -t seaworthy-server .
 #
-# Any image with Node.js 26 or later and glibc will do as a base. The daemon is built from the sources,
+# Any image with Node.js 26.9 or later and glibc will do as a base. The daemon is built from the sources,
 # which needs npm and its registry. Neither is needed with the result of `npx nx run kv-server:bundle` as the context:
 #
 #   docker build --target server -t seaworthy-server packages/kv-server/bundle

@@ -116,27 +116,27 @@ describe('a launched bundle', () => {
 });
 
 describe('on an older Node.js', () => {
-  const { engines } = JSON.parse(fs.readFileSync(new URL('../package.json', PACKAGES), 'utf8'));
-  const needed = Number(/\d+/.exec(engines.node));
-  const older = `${needed - 1}.9.0`;
-
   // None of these exit codes can be mistaken for a verdict, and systemd does not restart a server after 64.
   it.each([
-    ['client/bin/seaworthy.js', 2, 'node12.22'],
-    ['kv-server/bin/seaworthy-server.js', 64, 'node12.22'],
-    ['chaos/bin/seaworthy-chaos.js', 254, 'node12.22'],
-    ['porcupine/bin/porcupine.js', 254, 'node12.22'],
-    ['kv-server/bundle/seaworthy.mjs', 2, 'es2022'],
-    ['kv-server/bundle/seaworthy-server.mjs', 64, 'es2022'],
-  ])('%s names the version that it needs, and exits with %d', async (path, status, target) => {
+    ['client/bin/seaworthy.js', 'client', 2, 'node12.22'],
+    ['kv-server/bin/seaworthy-server.js', 'kv-server', 64, 'node12.22'],
+    ['chaos/bin/seaworthy-chaos.js', 'chaos', 254, 'node12.22'],
+    ['porcupine/bin/porcupine.js', 'porcupine', 254, 'node12.22'],
+    ['kv-server/bundle/seaworthy.mjs', 'client', 2, 'es2022'],
+    ['kv-server/bundle/seaworthy-server.mjs', 'kv-server', 64, 'es2022'],
+  ])('%s names the version that %s needs, and exits with %d', async (path, name, status, target) => {
     const file = fileURLToPath(new URL(path, PACKAGES));
-    const pretend = write(
-      'pretend.cjs',
-      `Object.defineProperty(process.versions, 'node', { value: '${older}' });
-      Object.defineProperty(process, 'version', { value: 'v${older}' });`,
-    );
-    const stderr = `${parse(file).name} needs Node.js ${needed} or later, but this is v${older}\n`;
-    expect(run(['--require', pretend, file, '--help'])).toEqual({ status, stdout: '', stderr });
+    const { engines } = JSON.parse(fs.readFileSync(new URL(`${name}/package.json`, PACKAGES), 'utf8'));
+    const [needed, major, minor] = /(\d+)(?:\.(\d+))?/.exec(engines.node);
+    for (const older of [`${major - 1}.10.0`, ...(minor ? [`${major}.${minor - 1}.2`] : [])]) {
+      const pretend = write(
+        'pretend.cjs',
+        `Object.defineProperty(process.versions, 'node', { value: '${older}' });
+        Object.defineProperty(process, 'version', { value: 'v${older}' });`,
+      );
+      const stderr = `${parse(file).name} needs Node.js ${needed} or later, but this is v${older}\n`;
+      expect(run(['--require', pretend, file, '--help'])).toEqual({ status, stdout: '', stderr });
+    }
 
     // Node.js parses a file before it runs the first line, so the file must have no syntax that `target` lacks.
     const compiled = async (options) => (await transform(fs.readFileSync(file), options)).code;

@@ -157,7 +157,7 @@ export interface Heap {
   readonly limitGrowth?: (leftBytes: number) => void;
 }
 
-export function heapOf(headroom: Headroom): Heap {
+export function heapOf(headroom: Headroom): Required<Heap> {
   const release = (): void => {
     if (heapSizes().objects <= MAX_OBJECT_BYTES) releaseMemory();
   };

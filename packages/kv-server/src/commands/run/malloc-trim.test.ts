@@ -6,18 +6,18 @@ import { pacedTrim, trimMalloc } from './malloc-trim.ts';
 const MIB = 1_048_576;
 const hasGlibc = 'glibcVersionRuntime' in (process.report.getReport() as { header: object }).header;
 
-it('the heap is trimmed once a second, and less often if trimming is slow', () => {
-  const trimsInTenSeconds = (trimMs: number): number => {
+it('the heap is trimmed once a second, or as seldom as every ten seconds if trimming is slow', () => {
+  const trimsInAMinute = (trimMs: number): number => {
     const clock = new VirtualClock();
     let trims = 0;
     const trim = pacedTrim(clock, () => {
       trims++;
       clock.advance(trimMs);
     });
-    for (; clock.monotonicNow() < 10_000; clock.advance(20)) trim();
+    for (; clock.monotonicNow() < 60_000; clock.advance(20)) trim();
     return trims;
   };
-  expect([0, 20, 100].map(trimsInTenSeconds)).toEqual([10, 10, 2]);
+  expect([0, 100, 10_000].map(trimsInAMinute)).toEqual([60, 12, 3]);
 });
 
 it.runIf(hasGlibc)('trimming returns the free memory between live buffers, and prints no warning', () => {

@@ -6,6 +6,8 @@ import type { Clock } from '@seaworthy/core';
 const MIN_INTERVAL_MS = 1_000;
 /** Trimming blocks the process for longer the more fragmented its heap is. It may take this share of the time. */
 const TIME_SHARE = 1 / 50;
+/** A trim also seems slow if the machine was paused meanwhile, which must not stop trimming for minutes. */
+const MAX_INTERVAL_MS = 10_000;
 
 /** Returns a function that may be called at any rate, and that calls `trim` when it is due. */
 export function pacedTrim(clock: Pick<Clock, 'monotonicNow'>, trim: () => void): () => void {
@@ -14,13 +16,17 @@ export function pacedTrim(clock: Pick<Clock, 'monotonicNow'>, trim: () => void):
     const began = clock.monotonicNow();
     if (began < dueAt) return;
     trim();
-    dueAt = began + Math.max(MIN_INTERVAL_MS, (clock.monotonicNow() - began) / TIME_SHARE);
+    const ended = clock.monotonicNow();
+    dueAt = ended + Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, (ended - began) / TIME_SHARE));
   };
 }
 
 let trimmer: (() => void) | undefined;
 
-/** Returns the free pages of glibc's heap to the kernel. It does nothing without glibc or without `node:ffi`. */
+/**
+ * Returns the free pages of glibc's heap to the kernel, and does nothing with another C library. It needs `node:ffi`,
+ * which is why the server requires Node.js 26.9.
+ */
 export function trimMalloc(): void {
   (trimmer ??= loadTrimmer())();
 }
