@@ -22,7 +22,8 @@ await defineTest({
     },
   }),
   workload: 'set',
-  timeLimit: 12,
+  // The only node is down for several seconds. On a busy machine, a shorter run has too few successful operations.
+  timeLimit: 24,
   rate: 15,
   seed: 3,
 }).verify({ store: resolve('store') });
