@@ -204,7 +204,7 @@ export function collectUnderPressure(
         : Math.max(PRESSURE_CHECK_MS, untilPressureMs);
     cancel = clock.schedule(untilPressureMs > CHECK_MS ? alignedDelay(clock, CHECK_MS) : leastMs, check);
     if (untilPressureMs > 0) return;
-    // No figure shows how much memory `malloc` has free, so trimming cannot wait for a sign that it is worthwhile.
+    // Node.js does not report how much memory `malloc` has free, so the heap is trimmed whenever memory is short.
     if (resident > limitBytes * LEVELS.short.from) trim();
     const used = heap.used();
     // Buffers are freed some time after a collection.

@@ -32,7 +32,7 @@ export function trimMalloc(): void {
 }
 
 function loadTrimmer(): () => void {
-  // Loading `node:ffi` prints a warning that is no JSON, and about which an operator can do nothing.
+  // Loading `node:ffi` prints a warning that is not JSON, and about which an operator can do nothing.
   // oxlint-disable-next-line typescript/unbound-method -- It is put back where it was.
   const emitWarning = process.emitWarning;
   process.emitWarning = () => undefined;
