@@ -21,7 +21,9 @@ export class VirtualClock implements ClientClock {
   }
 
   schedule(delayMs: number, run: () => void): Cancel {
-    const timer = { at: this.#now + Math.max(0, delayMs), run };
+    // A delay that is lost in rounding must still move time, or code that waits for the rest of a timeout never ends.
+    const stepMs = delayMs > 0 ? Math.max(delayMs, this.#now * Number.EPSILON) : 0;
+    const timer = { at: this.#now + stepMs, run };
     this.#timers.add(timer);
     return () => this.#timers.delete(timer);
   }

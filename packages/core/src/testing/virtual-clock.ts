@@ -22,7 +22,9 @@ export class VirtualClock implements Clock {
   }
 
   schedule(delayMs: number, run: () => void): Cancel {
-    const timer: Timer = { at: this.#now + Math.max(0, delayMs), order: this.#created++, run };
+    // A delay that is lost in rounding must still move time, or code that waits for the rest of a timeout never ends.
+    const stepMs = delayMs > 0 ? Math.max(delayMs, this.#now * Number.EPSILON) : 0;
+    const timer: Timer = { at: this.#now + stepMs, order: this.#created++, run };
     this.#timers.add(timer);
     return () => this.#timers.delete(timer);
   }
