@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+
 import { VirtualClock } from '@seaworthy/core/testing';
 import { every } from '@seaworthy/replica/internal';
 import { until } from '@seaworthy/test-support';
@@ -218,4 +220,29 @@ it('the server collects garbage when a lowered limit makes memory short', () => 
   memory.limitBytes = 500 * MIB;
   clock.advance(1_000);
   expect(collections).toBe(1);
+});
+
+it("the server keeps V8's young generation in proportion to a memory limit that V8 does not know", () => {
+  // V8's flags apply to the whole process, so the workload gets its own.
+  const program = `
+    import { getHeapSpaceStatistics } from 'node:v8';
+    import { heapOf, tuneHeap } from ${JSON.stringify(new URL('heap.ts', import.meta.url))};
+    tuneHeap();
+    const heap = heapOf({ limitBytes: Number(process.argv[1]) });
+    const survivors = [];
+    let peak = 0;
+    for (let at = 0; at < 3_000_000; at++) {
+      survivors[at % 1_000_000] = { at };
+      if (at % 10_000 !== 0) continue;
+      heap.limitGrowth(Infinity);
+      const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+      peak = Math.max(peak, young.physical_space_size);
+    }
+    console.log(peak);`;
+  const peakMebibytes = (limit: number): number => {
+    const args = ['--max-semi-space-size=32', '--input-type=module', '-e', program, String(limit * MIB)];
+    return Number(execFileSync(process.execPath, args, { encoding: 'utf8' })) / MIB;
+  };
+  expect(peakMebibytes(512)).toBeLessThanOrEqual(16);
+  expect(peakMebibytes(4_096)).toBeGreaterThan(32);
 });

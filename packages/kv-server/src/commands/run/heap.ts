@@ -1,4 +1,4 @@
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString, type HeapSpaceInfo } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 import type { Cancel, Clock } from '@seaworthy/core';
@@ -45,6 +45,28 @@ function limitGrowth(leftBytes: number): void {
   let percent = GROWTH_PERCENT;
   while (percent > fitting && percent > MIN_GROWTH_PERCENT) percent /= 2;
   setGrowth(percent);
+}
+
+/**
+ * The young generation may double as long as it then takes no more than this share of the memory limit. In a container
+ * of that size, V8 would stop at half as much.
+ */
+const YOUNG_SHARE = 1 / 32;
+let youngGrowthFactor = 2;
+
+/**
+ * V8 sizes its young generation for the machine or the container, and knows nothing of a lower `--memory-bytes`. The
+ * pages stay resident even when they are empty, so the node would refuse clients for which it has room. V8 reads its
+ * flag for the maximum size only at startup, which leaves the flag for the growth.
+ */
+function limitYoungGeneration(limitBytes: number): void {
+  if (growthPercent === null) return;
+  const young = youngSpace();
+  // These figures describe one of its two semi-spaces, including the pages that are not resident yet.
+  const youngBytes = 2 * ((young?.space_used_size ?? 0) + (young?.space_available_size ?? 0));
+  const factor = 2 * youngBytes <= limitBytes * YOUNG_SHARE ? 2 : 1;
+  if (factor !== youngGrowthFactor) setFlagsFromString(`--semi-space-growth-factor=${factor}`);
+  youngGrowthFactor = factor;
 }
 
 const MIB = 1_048_576;
@@ -109,8 +131,12 @@ export function shrinkYoungGeneration(sizes = heapSizes, collect = releaseMemory
   };
 }
 
+function youngSpace(): HeapSpaceInfo | undefined {
+  return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+}
+
 function heapSizes(): HeapSizes {
-  const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const young = youngSpace();
   const youngUsed = young?.space_used_size ?? 0;
   const objects = getHeapStatistics().used_heap_size - youngUsed;
   return { young: young?.physical_space_size ?? 0, youngUsed, objects };
@@ -167,7 +193,10 @@ export function heapOf(headroom: Headroom): Required<Heap> {
     collect: collectGarbage,
     release,
     trim: trimMalloc,
-    limitGrowth,
+    limitGrowth: (leftBytes) => {
+      limitGrowth(leftBytes);
+      limitYoungGeneration(headroom.limitBytes);
+    },
   };
 }
 
