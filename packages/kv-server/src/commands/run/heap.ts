@@ -58,6 +58,9 @@ let youngGrowthFactor = 2;
  * V8 sizes its young generation for the machine or the container, and knows nothing of a lower `--memory-bytes`. The
  * pages stay resident even when they are empty, so the node would refuse clients for which it has room. V8 reads its
  * flag for the maximum size only at startup, which leaves the flag for the growth.
+ *
+ * This only stops growth, and only once the heap is tuned. A young generation that has grown during recovery keeps its
+ * size until the node is idle or short of memory.
  */
 function limitYoungGeneration(limitBytes: number): void {
   if (growthPercent === null) return;
@@ -180,6 +183,7 @@ export interface Heap {
   readonly release?: () => void;
   /** Returns to the kernel the pages that `malloc` keeps, for example after connections have closed. */
   readonly trim?: () => void;
+  /** Keeps the old generation's growth within `leftBytes`, and the young one in proportion to the memory limit. */
   readonly limitGrowth?: (leftBytes: number) => void;
 }
 
