@@ -97,7 +97,12 @@ export class MessageReader {
   #expect(bytes: number): void {
     if (bytes > UNCOUNTED_BYTES) {
       const onRevoked = (): void =>
-        this.#fail(new GrpcError('resourceExhausted', 'the message arrived too slowly while others waited'));
+        this.#fail(
+          new GrpcError(
+            'resourceExhausted',
+            'the message arrived too slowly while other requests waited for memory',
+          ),
+        );
       this.#reservation = this.#memory.receive(bytes, onRevoked);
       if (this.#reservation === null) return this.#fail(noMemory());
     }
