@@ -69,8 +69,8 @@ function expectedBytes(outcome: WrittenOutcome): number {
   // The length of a key takes at most three bytes.
   if (outcome.did === 'lease') return outcome.keys.reduce((sum, key) => sum + 3 + key.length, SMALL_BYTES);
   if (outcome.did !== 'get') return SMALL_BYTES;
-  if (outcome.items instanceof ItemList) return SMALL_BYTES + outcome.items.bytes;
-  let bytes = SMALL_BYTES;
+  let bytes = SMALL_BYTES + (outcome.next?.length ?? 0);
+  if (outcome.items instanceof ItemList) return bytes + outcome.items.bytes;
   for (const { key, value } of outcome.items) bytes += ITEM_BYTES + key.length + value.length;
   return bytes;
 }

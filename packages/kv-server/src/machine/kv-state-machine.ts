@@ -94,6 +94,8 @@ export class KvStateMachine implements StateMachine<Replies> {
   onStep: ((cause: Sender | 'expiry' | null) => void) | undefined;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
+  /** @internal The bytes of stored keys and values in the answers to those entries. */
+  answeredBytes = 0;
   /**
    * @internal Identifies the entries that servers write on their own. A member that applies only such entries counts as
    * idle.
@@ -384,6 +386,7 @@ export class KvStateMachine implements StateMachine<Replies> {
     this.#advance(command.time);
     const refused = this.#access.isOn ? whyCommandRefused(this, index, command, sender) : null;
     const reply = refused ?? this.#execute(index, command);
+    if (reply.ok) this.answeredBytes += (reply.answer.result ?? reply.answer.current?.value)?.length ?? 0;
     this.onStep?.(sender);
     return reply;
   }
@@ -402,10 +405,9 @@ export class KvStateMachine implements StateMachine<Replies> {
   #applySettings(data: Uint8Array): Reply {
     const settings = decodeSettings(data);
     if (settings === null) return refusal('invalid_request', 'the settings are not valid');
-    if (!sameSettings(settings, this.#settings)) {
-      this.#use(settings);
-      this.#sessions.limit(settings.maxSessions);
-    }
+    if (sameSettings(settings, this.#settings)) return success(this.revision);
+    this.#use(settings);
+    this.#sessions.limit(settings.maxSessions);
     return success(this.revision);
   }
 
@@ -511,7 +513,12 @@ export class KvStateMachine implements StateMachine<Replies> {
     }
     const refused = this.#alarms.whyTransactionRefused(transaction);
     if (refused !== null) return refused;
-    if (!this.#keepsOrder && isEmpty(transaction)) this.#keepOrder();
+    if (!this.#keepsOrder && isEmpty(transaction)) {
+      this.#keepsOrder = true;
+      // Every replica rebuilds the sorted index, even if it has one, so that all finish at about the same time.
+      this.#store.keys.dropOrder();
+      this.onOrder();
+    }
     try {
       const now = time === 0 ? null : this.#logTime;
       const { succeeded, outcomes } = this.#transactions.run(transaction, now, this);
@@ -519,15 +526,5 @@ export class KvStateMachine implements StateMachine<Replies> {
     } catch (error) {
       return refusalOf(error);
     }
-  }
-
-  /**
-   * Every replica rebuilds the sorted index, even if it already has one, so that all replicas finish at about the
-   * same time.
-   */
-  #keepOrder(): void {
-    this.#keepsOrder = true;
-    this.#store.keys.dropOrder();
-    this.onOrder();
   }
 }

@@ -14,6 +14,7 @@ import {
   type DigestMonitor,
 } from '@seaworthy/replica/internal';
 
+import { paceApplying } from '../admission/pace-applying.ts';
 import { memberIdOf } from '../api/etcd/ids.ts';
 import type { ClientApis } from '../api/listener/client-listener.ts';
 import { reportNode } from '../api/live/node-probes.ts';
@@ -302,6 +303,7 @@ export class KvServer {
     const monitor = this.#monitor;
     return {
       stateMachine: this.#stateMachine,
+      applyGate: paceApplying(this.#stateMachine),
       wrapSnapshot: (take) => this.#service.memoryGuard.paceSnapshot(take),
       traits: {
         release: VERSION,
