@@ -94,7 +94,7 @@ export class KvStateMachine implements StateMachine<Replies> {
   onStep: ((cause: Sender | 'expiry' | null) => void) | undefined;
   /** @internal The bytes of the entries that this process has applied. */
   appliedBytes = 0;
-  /** @internal The bytes of stored keys and values in the answers to those entries. */
+  /** @internal The bytes of the results and values in the answers to those entries. */
   answeredBytes = 0;
   /**
    * @internal Identifies the entries that servers write on their own. A member that applies only such entries counts as
