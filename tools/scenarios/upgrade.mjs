@@ -164,7 +164,7 @@ await inDirectory(undefined, async (directory) => {
     workload: workloadOf(level),
     env: 'proxies',
     nemesis: ['kill', 'pause'],
-    timeLimit: 14,
+    timeLimit: 24,
     tolerates: 1,
     concurrency: KEYS.length,
     rate: 400,
