@@ -164,10 +164,10 @@ await inDirectory(undefined, async (directory) => {
     workload: workloadOf(level),
     env: 'proxies',
     nemesis: ['kill', 'pause'],
-    timeLimit: 24,
     tolerates: 1,
     concurrency: KEYS.length,
     rate: 400,
+    // The run has no time limit, so on a busy machine it continues until this many operations have succeeded.
     minOperations: 1500,
     operationTimeoutMs: 15_000,
   }).verify({ store: join(HERE, 'store') });

@@ -78,6 +78,8 @@ export async function runChaos(
     ),
     seed,
     timeLimitSeconds,
+    // On a busy machine, the run continues until enough operations have succeeded.
+    isOpenEnded: true,
     quietMs: 1_000,
     concurrency: ROLES.length,
     ratePerSecond: RATE,
