@@ -17,7 +17,9 @@ const PLAN = { keys: 10, fill: false, rounds: 1, warmupSeconds: 0 };
 const LOADS = [
   { shape: '20 puts a second', kind: 'put', rate: 20, inFlight: 64 },
   { shape: '20 linearizable gets a second', kind: 'get', rate: 20, inFlight: 64 },
-  { shape: 'one put after another', kind: 'put', inFlight: 1 },
+  // On a virtual machine, the cost of waking a process can double from one second to the next, and this load does
+  // little else. The systems therefore take short turns, so that each pair of turns meets the same conditions.
+  { shape: 'one put after another', kind: 'put', inFlight: 1, turnSeconds: 0.2 },
 ];
 
 /**
@@ -36,9 +38,11 @@ export async function measureQuiet({ directory, against, etcd, rounds, seconds }
       await Promise.all(clusters.map((cluster) => timeIdle(cluster, measured)));
     const systems = [];
     for (const cluster of clusters) systems.push({ cluster, loader: await Loader.start(cluster) });
-    for (const load of LOADS)
-      for (let round = 0; round < rounds; round++)
-        for (const system of systems) await timeLoad(system, load, seconds, measured);
+    for (const { turnSeconds = seconds, ...load } of LOADS)
+      for (let turn = 0; turn < rounds * Math.ceil(seconds / turnSeconds); turn++)
+        // With a fixed order, a periodic disturbance could hit the same system every time.
+        for (const system of turn % 2 === 0 ? systems : systems.toReversed())
+          await timeLoad(system, load, turnSeconds, measured);
     for (const { loader } of systems) await loader.stop();
     return measured.rows();
   } finally {
