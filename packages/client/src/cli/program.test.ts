@@ -86,9 +86,9 @@ describe('the commands', () => {
     });
   });
 
-  it('accept times with common units, and warn of a time without a unit', async () => {
+  it('accept times with common units, and refuse a time without a unit', async () => {
     expect(await cli('--timeout', '1m', 'put', 'k', 'x')).toMatchObject({ code: 0, stderr: '' });
-    expect((await cli('--timeout', '50', 'put', 'k', 'x')).stderr).toMatch(/50 ms; for seconds write 50s/);
+    expect((await cli('--timeout', '50', 'put', 'k', 'x')).stderr).toMatch(/such as 50s or 50ms/);
     expect(await cli('--timeout', 'soon', 'put', 'k', 'x')).toMatchObject({ code: 2 });
   });
 
@@ -204,7 +204,7 @@ describe('a failure', () => {
   });
 
   it('names the server that could not be reached', async () => {
-    const result = await run({ args: ['--timeout', '200', 'get', 'k'], endpoints: '127.0.0.1:1' });
+    const result = await run({ args: ['--timeout', '200ms', 'get', 'k'], endpoints: '127.0.0.1:1' });
     expect(result).toMatchObject({ code: 1 });
     expect(result.stderr).toMatch(/127\.0\.0\.1:1.*ECONNREFUSED.*\(unavailable\)/);
   });

@@ -127,7 +127,7 @@ function globalProgram(io: CliIo, printer: Printer): Command {
     )
     .addOption(
       new Option('--timeout <time>', 'timeout of a command, such as 500ms, 5s or 1m')
-        .argParser(timeParser('--timeout', io.stderr, { minMs: 0 }))
+        .argParser(timeParser({ minMs: 0 }))
         .default(DEFAULT_TIMEOUT_MS, `${DEFAULT_TIMEOUT_MS / 1000}s`),
     )
     .option(

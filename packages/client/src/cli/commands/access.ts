@@ -44,7 +44,7 @@ export function addAccessCommands(program: Command, context: CommandContext): vo
 function report(context: CommandContext, status: AccessStatus): void {
   const { enabled, strict, user } = status;
   const rules = strict === true ? ', with the strict rules' : '';
-  const who = enabled ? `${rules}; you are ${user ?? 'unknown'}` : '; every client has full access';
+  const who = enabled ? `${rules}; you are ${user ?? 'not logged in'}` : '; every client has full access';
   context.printer().result(`access control is ${enabled ? 'on' : 'off'}${who}`, status);
 }
 
@@ -190,7 +190,7 @@ function addTokenCommands(program: Command, context: CommandContext): void {
     .option(
       '--ttl <time>',
       'time until it expires, such as 90d (default: never)',
-      timeParser('--ttl', context.stderr, { maxMs: Infinity }),
+      timeParser({ maxMs: Infinity }),
     )
     .option('--note <text>', 'a description of the token')
     .action(async (user: string, { ttl, note }: { ttl?: number; note?: string }) => {

@@ -51,11 +51,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       '--serializable',
       'back up one server, even without a majority; the backup is marked as possibly stale',
     )
-    .option(
-      '--every <time>',
-      'take a backup now, and repeat at this interval until Ctrl-C',
-      timeParser('--every', context.stderr),
-    )
+    .option('--every <time>', 'take a backup now, and repeat at this interval until Ctrl-C', timeParser())
     .option(
       '--keep <n>',
       'number of backups to keep in the directory; older ones are deleted (default: all)',
@@ -65,7 +61,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .option(
       '--retain <time>',
       'with --continuous: how far back the archive reaches (default: 7d)',
-      timeParser('--retain', context.stderr, RETAIN),
+      timeParser(RETAIN),
     )
     .addHelpText(
       'after',

@@ -12,6 +12,12 @@ it('put --ttl --if-absent writes an expiring key only if the key does not exist'
   expect((await kv.cli('get', 'k')).code).toBe(3);
 });
 
+it('put refuses a --ttl without a unit, and writes nothing', async () => {
+  await using kv = await startKeysCli();
+  expect((await kv.cli('put', 'k', 'v', '--ttl', '3600')).code).toBe(2);
+  expect((await kv.cli('get', 'k')).code).toBe(3);
+});
+
 it('put refuses --ttl together with --lease', async () => {
   await using kv = await startKeysCli();
   expect((await kv.cli('put', 'k', 'v', '--ttl', '1s', '--lease', '1')).code).toBe(2);

@@ -31,7 +31,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .option('--lease <id>', 'delete the key when this lease ends', parsePositive)
     .addOption(
       new Option('--ttl <time>', 'delete the key after this time, such as 30s')
-        .argParser(timeParser('--ttl', context.stderr, { minMs: 1, maxMs: Infinity }))
+        .argParser(timeParser({ minMs: 1, maxMs: Infinity }))
         .conflicts('lease'),
     )
     .option('--if-absent', 'only write the key if it does not exist; otherwise exit with 3')

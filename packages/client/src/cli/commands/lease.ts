@@ -27,11 +27,7 @@ export function addLeaseCommands(program: Command, context: CommandContext): voi
   lease
     .command('grant')
     .description('create a lease and print its id')
-    .argument(
-      '<ttl>',
-      'the lease expires if it is not renewed within this time, such as 30s',
-      timeParser('ttl', context.stderr),
-    )
+    .argument('<ttl>', 'the lease expires if it is not renewed within this time, such as 30s', timeParser())
     .action((ttlMs: number) => grant(context, ttlMs));
   lease
     .command('renew')

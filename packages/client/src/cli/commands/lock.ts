@@ -29,7 +29,7 @@ export function addLockCommands(program: Command, context: CommandContext): void
     .usage('[options] <name> [-- <command> [args...]]')
     .argument('<name>')
     .argument('[command...]', 'without a command, the lock is held until Ctrl-C')
-    .option('--ttl <time>', TTL, timeParser('--ttl', context.stderr))
+    .option('--ttl <time>', TTL, timeParser())
     .addHelpText(
       'after',
       '\nWaits until the lock is free or --timeout has passed. The command gets SEAWORTHY_LOCK_KEY and\n' +
@@ -46,7 +46,7 @@ export function addLockCommands(program: Command, context: CommandContext): void
     .description('become the leader of a group, or watch who leads it')
     .argument('<name>', 'name of the group')
     .argument('[value]', 'what others see of this member (default: host name and process id)')
-    .option('--ttl <time>', TTL, timeParser('--ttl', context.stderr))
+    .option('--ttl <time>', TTL, timeParser())
     .option('--observe', 'print the leader, and each new one, until Ctrl-C')
     .action((name: string, value: string | undefined, { observe, ttl }: ElectFlags) =>
       observe === true ? watchLeader(context, name, value) : elect(context, name, value, ttl),

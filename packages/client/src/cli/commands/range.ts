@@ -41,7 +41,7 @@ export function addRangeCommands(program: Command, context: CommandContext): voi
     .option(
       '--max-silence <time>',
       'fail if no server serves the watch for this long (default: 30s)',
-      timeParser('--max-silence', context.stderr, { minMs: MIN_SILENCE_MS }),
+      timeParser({ minMs: MIN_SILENCE_MS }),
     )
     .addHelpText('after', `\nPrints a line per change: revision, put or delete, key and value. ${QUOTING}`)
     .action((prefix: string | undefined, options: WatchFlags) => watch(context, prefix, options));
