@@ -113,12 +113,10 @@ export abstract class Pane<T> {
     this.refresh();
   }
 
-  /** Draws immediately, and returns how many milliseconds that took. */
-  drawNow(): number {
-    const began = performance.now();
+  /** Draws immediately, instead of in the next animation frame. */
+  drawNow(): void {
     this.#stale = true;
     this.#draw();
-    return performance.now() - began;
   }
 
   /** Scrolls the rows by `pixels`, if they do not all fit. */

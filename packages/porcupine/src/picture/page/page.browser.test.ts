@@ -389,22 +389,28 @@ describe.skipIf(!found)(
       });
       const [whole, half, close] = await page.evaluate(() => {
         const { context, timeline } = window.porcupinePicture;
-        const median = (share: number): number => {
-          const length = context.axis.end * share;
-          const times = Array.from({ length: 20 }, (_, i) => {
-            context.view.from = ((context.axis.end - length) * i) / 20;
-            context.view.to = context.view.from + length;
-            return timeline.drawNow();
-          });
-          return times.sort((a, b) => a - b)[10]!;
+        const { axis, view } = context;
+        const ctx = timeline.canvas.getContext('2d')!;
+        const [begin, fillRect] = [axis.begin.bind(axis), ctx.fillRect.bind(ctx)];
+        const [visited, filled] = [new Set<number>(), [] as number[][]];
+        axis.begin = (number) => (visited.add(number), begin(number));
+        ctx.fillRect = (...box) => (filled.push(box), fillRect(...box));
+        const draw = (share: number): { operations: number; rectangles: number } => {
+          view.from = (axis.end * (1 - share)) / 2;
+          view.to = view.from + axis.end * share;
+          visited.clear();
+          filled.length = 0;
+          timeline.drawNow();
+          return { operations: visited.size, rectangles: filled.length };
         };
-        return [median(1), median(0.5), median(0.001)];
+        return [draw(1), draw(0.5), draw(0.001)] as const;
       });
-      // These took 5, 5 and 1 ms when measured. The bounds are loose, because they only need to detect that the whole
-      // history is being drawn.
-      expect(whole).toBeLessThan(100);
-      expect(half).toBeLessThan(60);
-      expect(close).toBeLessThan(40);
+      expect(whole.operations).toBeGreaterThan(90_000);
+      expect(half.operations).toBeLessThan(60_000);
+      expect(close.operations).toBeLessThan(1_000);
+      // Operations that share a pixel are drawn together.
+      expect(whole.rectangles).toBeGreaterThan(0);
+      expect(whole.rectangles).toBeLessThan(30_000);
       expect(trouble).toEqual([]);
     });
 
