@@ -23,7 +23,7 @@ RUN set -e; \
     node image/assemble.mjs /image
 
 FROM ${BASE_IMAGE} AS server
-ARG VERSION=0.6.0
+ARG VERSION=0.7.0
 ARG REVISION=unknown
 # The address of the repository; see docs/internals/development.md#publishing.
 ARG SOURCE=""

@@ -131,7 +131,7 @@ spec:
             matchLabels: { app.kubernetes.io/name: seaworthy }
       containers:
         - name: seaworthy
-          image: "seaworthy-server:0.6.0"
+          image: "seaworthy-server:0.7.0"
           imagePullPolicy: IfNotPresent
           securityContext:
             allowPrivilegeEscalation: false
