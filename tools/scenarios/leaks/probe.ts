@@ -32,6 +32,8 @@ process.on('disconnect', () => process.exit(1));
 // V8 builds a table of a script's lines for the first stack trace through that script, which takes over a megabyte for
 // the server's bundle. The server listens for signals as it starts, so this builds the table before any measurement.
 process.on('newListener', () => void new Error('a stack trace').stack);
+// V8 discards that table when the server saves its compile cache, and a later stack trace would build it again.
+process.env['NODE_DISABLE_COMPILE_CACHE'] = '1';
 
 async function measure({ snapshot }: ProbeOrder): Promise<Usage> {
   // Collect twice. V8 frees buffers on another thread, and the second collection waits for that to finish.
