@@ -230,13 +230,15 @@ describeLivePage('the view Keys', { nodes: 3, electionTimeoutMs: 1_000 }, (live)
     await see('so nothing was changed');
     await live.press('Cancel');
     expect(await stored('proxied')).toEqual({ value: 'old' });
+    // The page keeps asking who the user is, and the next test does not expect the proxy's errors.
+    await live.page.goto('about:blank');
   });
 
   it('creates a deleted key again with its lease, and asks if the lease has ended', async () => {
     live.browser.allow(/status of 404/);
     const { lease } = await post<{ lease: number }>('/v1/leases', { ttlMs: 600_000 });
     await transact(put('leased', 'a', lease));
-    await go('key=leased');
+    await live.open('#/keys?key=leased');
     const createAgainAfter = async (deletion: object): Promise<void> => {
       await live.press('Edit');
       await transact(deletion);
